@@ -252,8 +252,10 @@ enum Controller {
     }
 
     /// Shows what `--recover` finds, also on machines that have joined this controller.
-    /// - Throws: Always: without approval the controller does not run.
-    static func show(_ recovery: RecoveryRun, _ options: RunOptions) async throws {
+    /// - Returns: What the command ends with: without approval the controller does not run. It is not thrown, because the
+    ///   optimizer of Swift 6.3 fails on that.
+    @inline(never)
+    static func show(_ recovery: RecoveryRun, _ options: RunOptions) async throws -> CommandError {
         var options = options
         (options.logFormat, options.logLevel) = (options.logFormat ?? .text, "warning")
         let (clock, connector) = (SystemClock(), GRPCConnector())
@@ -266,15 +268,15 @@ enum Controller {
                 log.warning("machines that have joined are not asked: \(error)")
             }
         }
-        var failure: (any Error)?
-        do {
+        var failure: CommandError?
+        do throws(CommandError) {
             try await recovery.show(.standard(), client: memory?.client, keyFile: options.keyFile, log)
         } catch {
             failure = error
         }
         await memory?.close()
         await connector.close()
-        throw failure ?? CommandError.quietly(.unsafe)
+        return failure ?? .quietly(.unsafe)
     }
 
     private static func openMemory(

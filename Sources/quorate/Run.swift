@@ -154,7 +154,7 @@ struct Run: AsyncParsableCommand {
             kubernetes: self.kubernetes.run(
                 listen: listen, files: self.listenFiles(), keepsKeyFile: self.keyFile == nil),
             recovery: recovery)
-        if let recovery, !recovery.isApproved { try await Controller.show(recovery, options) }
+        if let recovery, !recovery.isApproved { throw try await Controller.show(recovery, options) }
         try await Controller.run(options)
     }
 
