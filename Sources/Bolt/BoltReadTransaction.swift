@@ -1,3 +1,4 @@
+internal import CPlatform
 internal import Platform
 internal import Synchronization
 
@@ -62,15 +63,29 @@ public final class BoltReadTransaction: Sendable {
         try self.root.bucket(bucket)?.forEach(from: start, to: end, body)
     }
 
-    /// Lends some of a value's bytes. Those are what the snapshot shows only if ``checkUndisturbed()`` does not throw later.
+    /// Lends a value's bytes. Those are what the snapshot shows only if ``checkUndisturbed()`` does not throw later.
     ///
     /// - Parameter value: Found in this snapshot.
-    public func withBytes(_ range: Range<Int>, of value: BoltValuePlace, _ body: (RawSpan) -> Void) {
+    public func withBytes(of value: BoltValuePlace, _ body: (RawSpan) -> Void) {
         self.checkOpen()
-        precondition(range.lowerBound >= 0 && range.upperBound <= value.count, "bytes within the value")
-        let start = Int(value.offset) + range.lowerBound
-        let bytes = unsafe UnsafeRawBufferPointer(rebasing: self.source.mapping.bytes[start..<(start + range.count)])
+        let start = Int(value.offset)
+        let bytes = unsafe UnsafeRawBufferPointer(rebasing: self.source.mapping.bytes[start..<(start + value.count)])
         unsafe body(bytes.bytes)
+    }
+
+    /// Waits until a value that was just found is in memory, so that who reads it next does not wait for the disk.
+    public func load(_ value: BoltValuePlace) {
+        self.checkOpen()
+        // The search has read the page on which its key ends.
+        for offset in stride(from: (Int(value.offset) + 4095) & ~4095, to: Int(value.offset) + value.count, by: 4096) {
+            unsafe quorate_touch(self.source.mapping.bytes.baseAddress! + offset)
+        }
+    }
+
+    /// Announces that a value is read soon. The processor finds the rest of a long one by itself.
+    public func prefetch(_ value: BoltValuePlace) {
+        let start = unsafe self.source.mapping.bytes.baseAddress! + Int(value.offset)
+        for offset in stride(from: 0, to: min(value.count, 2048), by: 64) { unsafe quorate_prefetch(start + offset) }
     }
 
     // MARK: The image
@@ -151,9 +166,11 @@ public struct BoltReadBucket {
         return entry.value
     }
 
-    /// Where a key's value stands; nil where there is none. See ``BoltReadTransaction/withBytes(_:of:_:)``.
-    public func place(of key: [UInt8]) throws(BoltError) -> BoltValuePlace? {
-        unsafe try self.tree.place(of: key.span.bytes)
+    /// Tells, key by key, where its value stands; nil where there is none. See ``BoltReadTransaction/withBytes(of:_:)``.
+    ///
+    /// - Parameter keys: One after the other, `width` bytes each.
+    public func forEachPlace(of keys: [UInt8], width: Int, _ body: (BoltValuePlace?) -> Void) throws(BoltError) {
+        unsafe try self.tree.forEachPlace(of: keys.span.bytes, width: width, body)
     }
 
     /// Goes over the keys from `start` on and before `end`, in order, buckets left out, until `body` returns false.

@@ -19,16 +19,22 @@ final class PageSource: Sendable {
     /// Branch or leaf page `id`, its header checked. Its elements are checked as they are read.
     /// - Parameter referrer: Where in the file the id stands.
     @inline(__always)
-    func page(_ id: UInt64, referredFrom referrer: Int64) throws(BoltError) -> MappedPage {
+    func page(_ id: UInt64, referredFrom referrer: Int64, prefetches: Bool = true) throws(BoltError) -> MappedPage {
         guard id >= 2, id < self.highWaterMark else { throw self.strayReference(id, referrer) }
         let start = Int(id) &* self.pageSize
         // The elements that a search looks at come after the header, and as slowly.
-        for line in 1..<8 { unsafe quorate_prefetch(self.mapping.bytes.baseAddress! + start + line &* 64) }
+        for line in 1..<8 where prefetches { unsafe quorate_prefetch(self.mapping.bytes.baseAddress! + start + line &* 64) }
         let page = unsafe MappedPage(
             base: self.mapping.bytes.baseAddress! + start, size: self.pageSize, offset: Int64(start),
             remaining: self.highWaterMark &- id)
         guard page.isSound, page.id == id else { throw self.unsound(page, id) }
         return page
+    }
+
+    /// Announces that the header of page `id` is read soon.
+    @inline(__always)
+    func prefetch(_ id: UInt64) {
+        if id < self.highWaterMark { unsafe quorate_prefetch(self.mapping.bytes.baseAddress! + Int(id) &* self.pageSize) }
     }
 
     /// The pages that hold the freelist of page `id`.
@@ -193,12 +199,13 @@ final class PageSource: Sendable {
 
     /// The first element whose key is not before `key`, ``count`` where there is none; and whether it is that key.
     @inline(__always)
-    func search(_ key: RawSpan, _ source: PageSource) throws(BoltError) -> (index: Int, isExact: Bool) {
+    func search(_ key: RawSpan, _ source: PageSource, prefetches: Bool = true) throws(BoltError) -> (index: Int, isExact: Bool)
+    {
         let isLeaf = self.isLeaf
         var (low, high) = (0, self.count)
         while low < high {
             // Three steps at a time, whose keys are on their way to the processor together.
-            if high &- low > 2 { self.prefetchKeys(low, high, isLeaf) }
+            if prefetches, high &- low > 2 { self.prefetchKeys(low, high, isLeaf) }
             for _ in 0..<3 where low < high {
                 let middle = (low &+ high) / 2
                 let element = isLeaf ? try self.leaf(middle, source) : try self.branch(middle, source)
@@ -212,7 +219,7 @@ final class PageSource: Sendable {
 
     /// Announces the keys that the next three steps of a search may look at.
     @inline(__always)
-    private func prefetchKeys(_ low: Int, _ high: Int, _ isLeaf: Bool) {
+    func prefetchKeys(_ low: Int, _ high: Int, _ isLeaf: Bool) {
         let middle = (low &+ high) / 2
         let (left, right) = ((low &+ middle) / 2, (middle &+ 1 &+ high) / 2)
         self.prefetchKey(middle, isLeaf)
@@ -235,8 +242,8 @@ final class PageSource: Sendable {
 
     /// The element of a branch below which `key` belongs: the last one whose key is not after it, or the first.
     @inline(__always)
-    func child(for key: RawSpan, _ source: PageSource) throws(BoltError) -> Int {
-        let (index, isExact) = try self.search(key, source)
+    func child(for key: RawSpan, _ source: PageSource, prefetches: Bool = true) throws(BoltError) -> Int {
+        let (index, isExact) = try self.search(key, source, prefetches: prefetches)
         return isExact ? index : max(0, index - 1)
     }
 
@@ -297,7 +304,15 @@ func order(_ bytes: UnsafeRawPointer, _ count: Int, _ other: RawSpan) -> Int {
             let second = unsafe UInt64(bigEndian: other.loadUnaligned(as: UInt64.self))
             if first != second { return first < second ? -1 : 1 }
         }
-        if common > 0 {
+        if common >= 16, common <= 24 {
+            // The revisions of one transaction differ in their last bytes. The two words may overlap.
+            for word in 0..<2 {
+                let offset = word == 0 ? 8 : common &- 8
+                let first = unsafe UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+                let second = unsafe UInt64(bigEndian: other.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+                if first != second { return first < second ? -1 : 1 }
+            }
+        } else if common > 0 {
             let difference = unsafe memcmp(bytes, other.baseAddress!, common)
             if difference != 0 { return Int(difference) }
         }

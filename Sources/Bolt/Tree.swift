@@ -81,12 +81,43 @@ struct Tree {
         }
     }
 
-    /// Where the value of a key stands; nil where there is none, or where it is a bucket's name.
-    func place(of key: RawSpan) throws(BoltError) -> BoltValuePlace? {
-        let (leaf, index, isExact) = try self.seek(key)
-        guard isExact, case .page(let page) = leaf else { return nil }
-        let element = try page.leaf(index, self.source)
-        return element.isBucket ? nil : BoltValuePlace(offset: page.valueOffset(element), size: UInt32(element.valueCount))
+    /// Where the values of keys stand; nil where there is none, or where it is a bucket's name. Several keys go down the tree
+    /// together, level by level: a search mostly waits for memory, and so their pages are on the way at the same time.
+    ///
+    /// - Parameter keys: One after the other, `width` bytes each.
+    func forEachPlace(of keys: RawSpan, width: Int, _ body: (BoltValuePlace?) -> Void) throws(BoltError) {
+        guard case .page(let root) = self.root else { preconditionFailure("a snapshot has pages alone") }
+        let source = self.source
+        var pages = InlineArray<16, MappedPage>(repeating: root)
+        var links = InlineArray<16, (page: UInt64, referrer: Int64)>(repeating: (0, 0))
+        for first in stride(from: 0, to: keys.byteCount / width, by: pages.count) {
+            let group = 0..<min(pages.count, keys.byteCount / width - first)
+            func key(_ one: Int) -> Range<Int> { ((first + one) * width)..<((first + one + 1) * width) }
+            for one in group { pages[one] = root }
+            var depth = 0
+            while group.contains(where: { !pages[$0].isLeaf }) {
+                depth += 1
+                guard depth < Self.maximumDepth else { throw self.circle() }
+                for one in group where !pages[one].isLeaf {
+                    let index = try pages[one].child(for: keys.extracting(key(one)), source, prefetches: false)
+                    links[one] = (try pages[one].branch(index, source).link, pages[one].childOffset(index))
+                    source.prefetch(links[one].page)
+                }
+                for one in group where !pages[one].isLeaf {
+                    pages[one] = try source.page(links[one].page, referredFrom: links[one].referrer, prefetches: false)
+                    if pages[one].isLeaf, pages[one].count > 0 { pages[one].prefetchKeys(0, pages[one].count, true) }
+                }
+            }
+            for one in group { body(try self.place(of: keys.extracting(key(one)), in: pages[one])) }
+        }
+    }
+
+    @inline(__always)
+    private func place(of key: RawSpan, in leaf: MappedPage) throws(BoltError) -> BoltValuePlace? {
+        let (index, isExact) = try leaf.search(key, self.source, prefetches: false)
+        guard isExact else { return nil }
+        let element = try leaf.leaf(index, self.source)
+        return element.isBucket ? nil : BoltValuePlace(offset: leaf.valueOffset(element), size: UInt32(element.valueCount))
     }
 
     /// Goes over the entries from `start` on and before `end`, in the order of their keys, until `body` returns false.

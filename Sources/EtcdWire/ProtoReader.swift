@@ -104,7 +104,9 @@ public struct ProtoReader {
     public mutating func bytes() throws(WireError) -> [UInt8] {
         let end = try self.lengthDelimitedEnd()
         defer { self.offset = end }
-        return Array(self.source[self.offset..<end])
+        let range = (self.offset - self.source.startIndex)..<(end - self.source.startIndex)
+        // Not by a slice: that would count references to the source for each field.
+        return unsafe self.source.span.extracting(range).withUnsafeBufferPointer { unsafe [UInt8]($0) }
     }
 
     public mutating func string() throws(WireError) -> String {

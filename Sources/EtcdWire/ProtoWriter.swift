@@ -8,6 +8,18 @@ public struct ProtoWriter: Sendable {
         self.bytes = bytes
     }
 
+    /// Makes room for the next message, in the same memory unless that is much.
+    public mutating func removeAll() {
+        self.bytes.removeAll(keepingCapacity: self.bytes.capacity <= 64 << 10)
+    }
+
+    /// Takes the message in an array of just its size, and makes room for the next. A writer that is used again and again in
+    /// this way allocates once for each message, and not each time that one has doubled.
+    public mutating func take() -> [UInt8] {
+        defer { self.removeAll() }
+        return unsafe self.bytes.withUnsafeBufferPointer { unsafe [UInt8]($0) }
+    }
+
     public mutating func uint64(_ field: Int, _ value: UInt64, always: Bool = false) {
         guard always || value != 0 else { return }
         self.tag(field, .varint)
@@ -106,17 +118,33 @@ public struct ProtoWriter: Sendable {
         self.bytes.append(contentsOf: fields)
     }
 
+    /// How many bytes a number takes.
+    @inlinable
+    public static func size(ofVarint value: UInt64) -> Int {
+        (UInt64.bitWidth - (value | 1).leadingZeroBitCount + 6) / 7
+    }
+
     private mutating func tag(_ field: Int, _ wireType: ProtoReader.WireType) {
         self.varint(UInt64(field) << 3 | UInt64(wireType.rawValue))
     }
 
+    @inline(__always)
     private mutating func varint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            self.bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
+        if value < 0x80 { self.bytes.append(UInt8(truncatingIfNeeded: value)) } else { self.longVarint(value) }
+    }
+
+    private mutating func longVarint(_ value: UInt64) {
+        unsafe Self.withVarint(value) { unsafe self.bytes.append(contentsOf: $0) }
+    }
+
+    @inline(__always)
+    private static func withVarint(_ value: UInt64, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {
+        unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 10) { bytes in
+            let count = Self.size(ofVarint: value)
+            for place in 0..<count { unsafe bytes[place] = UInt8(truncatingIfNeeded: value &>> (7 * place)) | 0x80 }
+            unsafe bytes[count - 1] &= 0x7F
+            unsafe body(UnsafeBufferPointer(rebasing: bytes[..<count]))
         }
-        self.bytes.append(UInt8(truncatingIfNeeded: rest))
     }
 
     /// What `body` writes, as one field.
@@ -126,17 +154,11 @@ public struct ProtoWriter: Sendable {
         let start = self.bytes.count
         self.bytes.append(0)
         body(&self)
-        var length = self.bytes.count - start - 1
+        let length = self.bytes.count - start - 1
         guard length >= 0x80 else {
             self.bytes[start] = UInt8(length)
             return
         }
-        var prefix: [UInt8] = []
-        while length >= 0x80 {
-            prefix.append(UInt8(truncatingIfNeeded: length) | 0x80)
-            length >>= 7
-        }
-        prefix.append(UInt8(length))
-        self.bytes.replaceSubrange(start...start, with: prefix)
+        unsafe Self.withVarint(UInt64(length)) { unsafe self.bytes.replaceSubrange(start..<(start + 1), with: $0) }
     }
 }

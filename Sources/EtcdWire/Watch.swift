@@ -165,12 +165,7 @@ public struct WatchResponse: ListedMessage {
         writer.int64(5, self.compactRevision)
         writer.string(6, self.cancelReason)
         writer.bool(7, self.fragment)
-        Self.encode(self.events, into: &writer)
-    }
-
-    /// The last field of a response: what it tells, by itself.
-    public static func encode(_ events: [WatchEvent], into writer: inout ProtoWriter) {
-        writer.message(11, events)
+        writer.message(11, self.events)
     }
 }
 

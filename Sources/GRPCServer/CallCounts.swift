@@ -111,7 +111,7 @@ final class CallCounter {
     }
 
     func receives(_ route: Int) { self.received[route] += 1 }
-    func sends(_ route: Int) { self.sent[route] += 1 }
+    func sends(_ route: Int, count: Int = 1) { self.sent[route] += UInt64(count) }
     func ends(_ route: Int, _ code: GRPCStatus.Code, since began: NIODeadline?) {
         self.handled[route * 17 + (code.rawValue < 17 ? Int(code.rawValue) : 2)] += 1
         if let began { self.durations[route].observe(.now() - began) }

@@ -1,4 +1,5 @@
 public import NIOCore
+public import Platform
 
 /// Answers to calls, put together on any thread and handed to the event loops all at once: ``GRPCServer/send(_:)`` wakes
 /// each loop that has any at most once.
@@ -8,10 +9,12 @@ public struct ReplyBatch: Sendable {
         enum Kind: Sendable {
             /// A unary call's reply, and its end.
             case reply
-            /// The beginning of a unary call's reply of so many bytes.
-            case begin(Int, StreamHandlerFactory)
-            /// A message on a stream, or a part of a reply that has begun.
+            /// The same, made as the client takes it.
+            case longReply(any ByteSource)
+            /// A message on a stream.
             case message(StreamCall)
+            /// So many messages on a stream, made as the client takes them.
+            case messages(StreamCall, count: Int, any ByteSource)
             /// The end, with this status.
             case finish(GRPCStatus)
             /// The stream's handler takes messages again.
@@ -22,6 +25,17 @@ public struct ReplyBatch: Sendable {
         var kind: Kind
         var start: Int
         var count: Int
+
+        var isSmallReply: Bool { if case .reply = self.kind { true } else { false } }
+
+        /// Tells the writer of a stream that the event loop has these bytes now.
+        func arrive() {
+            switch self.kind {
+            case .message(let stream): stream.arrived(self.count)
+            case .messages(let stream, _, let source): stream.arrived(source.left)
+            case .reply, .longReply, .finish, .resume: break
+            }
+        }
     }
 
     /// What is for one event loop.
@@ -41,30 +55,21 @@ public struct ReplyBatch: Sendable {
         self.append(call, .reply) { $0.writeBytes(message) }
     }
 
-    /// Answers a unary call with a long message, which is not copied where it is the first for its event loop.
-    public mutating func reply(_ call: CallID, _ message: ByteBuffer) {
-        self.append(call, .reply) { Self.add(message, to: &$0) }
-    }
-
     /// Answers a unary call with what `write` appends.
     public mutating func reply(_ call: CallID, write: (inout ByteBuffer) -> Void) {
         self.append(call, .reply, write)
     }
 
-    /// Begins to answer a unary call with a message that comes in parts, no faster than the client takes them.
-    ///
-    /// - Parameters:
-    ///   - length: Bytes of the message. The call ends with the last of them, or with ``finish(_:_:)`` before that.
-    ///   - factory: Told, on the event loop, on what to send the parts; never if the call has ended by then. Its handler hears
-    ///     when to go on, and when the call is over: also when the client has taken nothing for the limits' `idleTimeout`.
-    public mutating func begin(_ call: CallID, length: Int, _ factory: @escaping StreamHandlerFactory) {
-        precondition(length > 0, "a reply in parts has one")
-        self.append(call, .begin(length, factory)) { _ in }
+    /// Answers a unary call with a message that the event loop reads from `source`, no faster than the client takes it. The
+    /// source goes away with the call: also when the client has taken nothing for the limits' `idleTimeout`.
+    public mutating func reply(_ call: CallID, from source: any ByteSource) {
+        self.append(call, .longReply(source)) { _ in }
     }
 
-    /// Sends a part of a reply that was begun. It is not copied where it is the first for its event loop.
-    public mutating func part(_ call: StreamCall, _ bytes: ByteBuffer) {
-        call.handedOver(self.append(call.id, .message(call)) { Self.add(bytes, to: &$0) })
+    /// Sends `count` messages on a stream, which the event loop reads from `source` likewise, each with its gRPC prefix.
+    public mutating func messages(_ call: StreamCall, count: Int, from source: any ByteSource) {
+        call.handedOver(source.left)
+        self.append(call.id, .messages(call, count: count, source)) { _ in }
     }
 
     /// Sends a message on a stream.
@@ -86,10 +91,6 @@ public struct ReplyBatch: Sendable {
     /// Lets a stream's handler have messages again after ``StreamDemand/hold``.
     public mutating func resume(_ call: CallID) {
         self.append(call, .resume) { _ in }
-    }
-
-    private static func add(_ bytes: ByteBuffer, to arena: inout ByteBuffer) {
-        if arena.writerIndex == 0 { arena = bytes } else { arena.writeImmutableBuffer(bytes) }
     }
 
     @discardableResult

@@ -4,7 +4,7 @@
 /// It may be longer than the file, which may grow into it; what lies past the file's end must not be touched.
 @safe public final class DiskMapping: @unchecked Sendable {
     // Safe to share: both are set once, and nothing is written through the pointer by who holds this.
-    private let base: UnsafeRawPointer
+    @usableFromInline let base: UnsafeRawPointer
     /// Bytes, the part past the file's end included.
     public let count: Int
     private let release: @Sendable (UnsafeRawPointer, Int) -> Void
@@ -34,7 +34,7 @@
     }
 
     /// Valid while this object is.
-    @unsafe public var bytes: UnsafeRawBufferPointer {
+    @unsafe @inlinable public var bytes: UnsafeRawBufferPointer {
         unsafe UnsafeRawBufferPointer(start: self.base, count: self.count)
     }
 }

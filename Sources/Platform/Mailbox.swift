@@ -28,14 +28,29 @@ internal import Glibc
     }
 
     /// False when the mailbox is closed; then the message is not taken.
+    ///
+    /// - Parameter wakes: False where more is about to come: the sender calls ``wake()`` after the last.
     @discardableResult
-    public func send(_ message: Message) -> Bool {
-        self.locked {
-            guard !self.isClosed else { return false }
-            self.waiting.append(message)
-            if self.isAsleep { unsafe pthread_cond_signal(self.condition) }
-            return true
-        }
+    public func send(_ message: consuming Message, wakes: Bool = true) -> Bool {
+        unsafe pthread_mutex_lock(self.mutex)
+        let isOpen = !self.isClosed
+        if isOpen { self.waiting.append(message) }
+        self.unlock(waking: wakes)
+        return isOpen
+    }
+
+    /// Wakes the receiver if something waits for it.
+    public func wake() {
+        unsafe pthread_mutex_lock(self.mutex)
+        self.unlock(waking: true)
+    }
+
+    /// The signal follows the unlock: a receiver that woke before it would go to sleep again, for the mutex.
+    private func unlock(waking: Bool) {
+        let signals = waking && self.isAsleep && !self.waiting.isEmpty
+        if signals { self.isAsleep = false }
+        unsafe pthread_mutex_unlock(self.mutex)
+        if signals { unsafe pthread_cond_signal(self.condition) }
     }
 
     /// All that is waiting, in order of arrival.

@@ -88,15 +88,15 @@ public final class MemoryStorage: RaftStorage {
         }
     }
 
-    /// Lets go of the entries through `index` but for the last of them: so many at most, and of so many bytes at most.
-    public func compact(through index: UInt64, keeping count: UInt64, bytes limit: Int) {
+    /// Where the last entries through `index` begin: so many at most, and of so many bytes at most.
+    public func start(ofLast count: UInt64, bytes limit: Int, through index: UInt64) -> UInt64 {
         var (first, kept) = (index + 1, 0)
         while first > self.firstIndex, index + 1 - first < count {
             kept += self.log[self.position(first - 1)].data.count
             guard kept <= limit else { break }
             first -= 1
         }
-        self.compact(through: first - 1)
+        return first
     }
 
     private func position(_ index: UInt64) -> Int {

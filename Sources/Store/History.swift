@@ -8,7 +8,12 @@ struct Row: Sendable, Hashable {
 
     /// What the backend holds of it.
     var bytes: [UInt8] {
-        self.id.isTombstone ? KeyValue(key: self.kv.key).encoded() : self.kv.encoded()
+        if self.id.isTombstone { return KeyValue(key: self.kv.key).encoded() }
+        var bytes: [UInt8] = []
+        // Room for the numbers too: one allocation.
+        bytes.reserveCapacity(self.kv.key.count + self.kv.value.count + 56)
+        self.kv.encode(into: &bytes)
+        return bytes
     }
 }
 
@@ -61,11 +66,11 @@ struct History: Sendable {
         return index >= 0 ? self.older[index] : nil
     }
 
-    /// The rows from a revision on.
-    func rows(from revision: Int64) -> [RowID] {
-        guard self.latest.main >= revision else { return [] }
+    /// The rows from a revision on, without a copy: a reader may want few of very many.
+    func rows(from revision: Int64) -> FlattenSequence<[ArraySlice<RowID>]> {
+        guard self.latest.main >= revision else { return [ArraySlice<RowID>]().joined() }
         let start = self.older.firstIndex(from: 0) { $0.main >= revision }
-        return self.older[start...] + [self.latest]
+        return [self.older[start...], [self.latest]].joined()
     }
 
     /// Drops what no read at or after `revision` can see. Of the rows at or before it the newest alone stays; a tombstone

@@ -10,6 +10,10 @@ struct Key: Comparable, Hashable, Sendable {
         compareBytes(left.bytes, right.bytes) < 0
     }
 
+    static func == (left: Key, right: Key) -> Bool {
+        left.bytes.count == right.bytes.count && compareBytes(left.bytes, right.bytes) == 0
+    }
+
     /// All bytes at once: one at a time, as an array does it, is slow.
     func hash(into hasher: inout Hasher) {
         unsafe self.bytes.withUnsafeBytes { bytes in unsafe hasher.combine(bytes: bytes) }

@@ -1,58 +1,102 @@
 public import Bolt
 public import EtcdWire
+internal import Platform
 
 /// A range of many keys whose rows any thread can read from a snapshot of the database while the store goes on. A row never
 /// changes, and is what the answer holds: its bytes are copied as they are.
 public struct LongRange: Sendable {
-    /// Without keys.
-    let response: RangeResponse
-    let rows: [RowID]
-    /// The rows that the snapshot does not have, by their place.
-    let recent: [Int: [UInt8]]
+    public var header: ResponseHeader
+    let request: RangeRequest
+    let selection: Store.Selection
+    /// The snapshot has the rows up to this revision.
+    let committed: Int64
+    /// The rows after it, in the order of the selection.
+    let recent: [[UInt8]]
 
-    /// Keys from which on a range is one.
-    static let minimum = 128
+    /// Keys from which on a range is one. Fewer are decoded and encoded in the time that a snapshot takes.
+    static let minimum = 4
 
-    public func withTerm(_ term: UInt64) -> LongRange {
-        var response = self.response
-        response.header.raftTerm = term
-        return LongRange(response: response, rows: self.rows, recent: self.recent)
+    /// Whether ``reader(of:)`` takes less time than waking another thread for it.
+    public var isQuickToFind: Bool { self.selection.found.count <= 64 && !self.request.rearranges }
+
+    /// Finds the rows, and filters and sorts them.
+    ///
+    /// - Parameter snapshot: Taken when the range was. The reader keeps it.
+    /// - Parameter pause: Called after every few hundred rows that were found.
+    public func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongRangeReader {
+        var rows = try self.find(in: snapshot, pause)
+        if self.request.rearranges || self.request.keysOnly { try self.arrange(&rows) }
+        let more = rows.places.count > self.request.mostKeys
+        if more { rows.places.removeSubrange(self.request.mostKeys...) }
+        try rows.checkUndisturbed()
+        return LongRangeReader(
+            head: RangeResponse(header: self.header).encoded(), rows: rows,
+            tail: RangeResponse(more: more, count: Int64(self.selection.count)).encoded())
     }
 
-    /// Finds the rows, without reading them.
-    ///
-    /// - Parameter snapshot: Taken when the range was, of a database with all rows but the recent ones. The reader closes it.
-    public func reader(of snapshot: BoltReadTransaction) throws(StoreError) -> LongRangeReader {
-        var rows: [LongRangeReader.Row] = []
-        rows.reserveCapacity(self.rows.count)
+    /// The answer as a client would decode it.
+    public func response(from snapshot: BoltReadTransaction) throws -> RangeResponse {
+        var reader = try self.reader(of: snapshot)
+        return try RangeResponse(decoding: reader.take(reader.left))
+    }
+
+    private func find(in snapshot: BoltReadTransaction, _ pause: () -> Void) throws(StoreError) -> RangeRows {
+        let ids = self.selection.found
+        var keys: [UInt8] = []
+        keys.reserveCapacity(ids.count * RowID.putBytes)
+        for id in ids where id.main <= self.committed {
+            id.withBytes { key in unsafe key.withUnsafeBytes { unsafe keys.append(contentsOf: $0) } }
+        }
+        var stored: [BoltValuePlace] = []
+        stored.reserveCapacity(ids.count)
+        let sent = self.request.keysOnly ? 0 : self.request.mostKeys
         do throws(BoltError) {
             // Not there before the first commit, when all rows are recent.
-            let bucket = try snapshot.bucket(Array(Bucket.key.rawValue.utf8))
-            for (place, id) in self.rows.enumerated() {
-                if let row = self.recent[place] {
-                    rows.append(.recent(row))
-                } else if let row = try bucket?.place(of: id.bytes) {
-                    rows.append(.stored(row))
-                } else {
-                    throw snapshot.error("a row of the key index is missing")
-                }
+            try snapshot.bucket(Array(Bucket.key.rawValue.utf8))?.forEachPlace(of: keys, width: RowID.putBytes) { place in
+                guard let place else { return }
+                if stored.count < sent { snapshot.load(place) }
+                stored.append(place)
+                if stored.count % 256 == 0 { pause() }
             }
-            try snapshot.checkUndisturbed()
+            guard stored.count + self.recent.count == ids.count else {
+                throw snapshot.error("a row of the key index is missing")
+            }
         } catch {
             throw .fatal(error.description)
         }
-        let head = RangeResponse(header: self.response.header).encoded()
-        return LongRangeReader(snapshot, head: head, rows: rows, tail: self.response.encodedTail)
+        var recent = 0
+        let places = ids.indices.map { place -> RangeRows.Place in
+            guard ids[place].main > self.committed else { return .stored(stored[place - recent]) }
+            recent += 1
+            return .own(recent - 1)
+        }
+        return RangeRows(snapshot: snapshot, places: places, own: self.recent)
     }
-}
 
-extension RangeResponse {
-    /// What follows the keys.
-    fileprivate var encodedTail: [UInt8] {
-        var writer = ProtoWriter()
-        writer.bool(3, self.more)
-        writer.int64(4, self.count)
-        return writer.bytes
+    private func arrange(_ rows: inout RangeRows) throws(StoreError) {
+        var kvs: [KeyValue] = []
+        kvs.reserveCapacity(rows.places.count)
+        for (id, place) in zip(self.selection.found, rows.places) {
+            var kv: KeyValue?
+            rows.withBytes(at: place) { kv = self.decode($0, of: id) }
+            guard let kv else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
+            kvs.append(kv)
+        }
+        let order = self.request.arrange(kvs)
+        guard self.request.keysOnly else { return rows.places = order.map { rows.places[$0] } }
+        rows.own = order.map { place in
+            kvs[place].value = []
+            return kvs[place].encoded()
+        }
+        rows.places = order.indices.map { .own($0) }
+    }
+
+    /// With its value only where rows are sorted by it.
+    private func decode(_ row: RawSpan, of id: RowID) -> KeyValue? {
+        if self.request.sortTarget == .value { return try? KeyValue(decoding: [UInt8](bytesOf: row)) }
+        return RowFields(row).map {
+            KeyValue(key: $0.key, createRevision: $0.createRevision, modRevision: id.main, version: $0.version, lease: $0.lease)
+        }
     }
 }
 
@@ -69,20 +113,14 @@ extension Store {
     public func range(_ request: RangeRequest, committed: Int64) throws(StoreError) -> RangeAnswer {
         guard !request.key.isEmpty else { throw .emptyKey }
         let selection = try self.select(request)
-        guard selection.found.count >= LongRange.minimum, !request.keysOnly, !request.isFiltered, request.sortOrder == .none
-        else {
+        guard selection.found.count >= LongRange.minimum else {
             var response = try self.response(to: request, selection)
             response.header = self.header
             return .response(response)
         }
-        let limit = request.limit > 0 ? Int(clamping: request.limit) : Int.max
-        let rows = selection.found.prefix(limit).map(\.id)
-        var recent: [Int: [UInt8]] = [:]
-        for (place, id) in rows.enumerated() where id.main > committed {
-            recent[place] = try self.backend.value(id.bytes, in: .key)
-        }
-        let response = RangeResponse(
-            header: self.header, more: selection.found.count > limit, count: Int64(selection.count))
-        return .long(LongRange(response: response, rows: rows, recent: recent))
+        var recent: [[UInt8]] = []
+        for id in selection.found where id.main > committed { recent.append(try self.bytes(of: id)) }
+        return .long(
+            LongRange(header: self.header, request: request, selection: selection, committed: committed, recent: recent))
     }
 }

@@ -1,89 +1,90 @@
 internal import Bolt
+internal import EtcdWire
+public import Platform
 
-/// Hands out the encoded `RangeResponse` of a long range in parts. Its length is known before any row is read.
-public struct LongRangeReader: Sendable {
-    /// A row's bytes, or where they are.
-    enum Row: Sendable {
+/// The rows of a long range, where they lie.
+struct RangeRows: Sendable {
+    enum Place: Sendable {
         case stored(BoltValuePlace)
-        case recent([UInt8])
+        /// By its place in `own`.
+        case own(Int)
+    }
 
-        var count: Int {
-            switch self {
-            case .stored(let place): place.count
-            case .recent(let bytes): bytes.count
-            }
+    let snapshot: BoltReadTransaction
+    var places: [Place]
+    /// Rows that the snapshot does not have.
+    var own: [[UInt8]]
+
+    func count(at place: Place) -> Int {
+        switch place {
+        case .stored(let value): value.count
+        case .own(let index): self.own[index].count
         }
     }
 
-    private let snapshot: BoltReadTransaction
-    private let head: [UInt8]
-    private let rows: [Row]
-    private let tail: [UInt8]
-    /// Bytes of the whole answer.
-    public let count: Int
-    /// Of those, bytes that have not been handed out.
-    public private(set) var left: Int
-    /// The row that is handed out, and how much of it has been.
-    private var row = 0
-    private var taken = 0
-
-    init(_ snapshot: BoltReadTransaction, head: [UInt8], rows: [Row], tail: [UInt8]) {
-        (self.snapshot, self.head, self.rows, self.tail) = (snapshot, head, rows, tail)
-        self.count = rows.reduce(head.count + tail.count) { $0 + Self.leadCount($1.count) + $1.count }
-        self.left = self.count
+    @inline(__always)
+    func withBytes(at place: Place, _ body: (RawSpan) -> Void) {
+        switch place {
+        case .stored(let value): self.snapshot.withBytes(of: value, body)
+        case .own(let index): unsafe self.own[index].withUnsafeBytes { unsafe body($0.bytes) }
+        }
     }
 
-    /// Ends the reading, whether or not all was handed out: the database may use its pages again.
-    public func close() { self.snapshot.close() }
-
-    /// Appends what comes next, until the part is all but full or nothing is left.
-    ///
-    /// - Parameter part: With room for 100 bytes, or for all that is left.
-    public mutating func read(into part: inout OutputRawSpan) throws(StoreError) {
-        guard self.left > 0 else { return }
-        let before = part.byteCount
-        if self.left == self.count { unsafe copy(self.head.span.bytes, to: &part) }
-        while self.row < self.rows.count {
-            let row = self.rows[self.row]
-            if self.taken == 0 {
-                // With one byte at least: a row of which none was taken has no lead yet.
-                guard Self.leadCount(row.count) < part.freeCapacity else { break }
-                Self.writeLead(row.count, to: &part)
-            }
-            let range = self.taken..<min(row.count, self.taken + part.freeCapacity)
-            switch row {
-            case .stored(let place): self.snapshot.withBytes(range, of: place) { copy($0, to: &part) }
-            case .recent(let bytes): unsafe copy(bytes.span.bytes.extracting(range), to: &part)
-            }
-            self.taken = range.upperBound
-            guard self.taken == row.count else { break }
-            (self.row, self.taken) = (self.row + 1, 0)
-        }
-        if self.row == self.rows.count, self.tail.count <= part.freeCapacity { unsafe copy(self.tail.span.bytes, to: &part) }
-        self.left -= part.byteCount - before
+    func checkUndisturbed() throws(StoreError) {
         do throws(BoltError) { try self.snapshot.checkUndisturbed() } catch { throw .fatal(error.description) }
-    }
-
-    /// Bytes before a row: field 2, and its length as a varint.
-    private static func leadCount(_ count: Int) -> Int {
-        1 + (max(1, Int.bitWidth - count.leadingZeroBitCount) + 6) / 7
-    }
-
-    private static func writeLead(_ count: Int, to part: inout OutputRawSpan) {
-        part.append(0x12)
-        var length = count
-        while length >= 0x80 {
-            part.append(UInt8(truncatingIfNeeded: length) | 0x80)
-            length >>= 7
-        }
-        part.append(UInt8(length))
     }
 }
 
-private func copy(_ bytes: RawSpan, to part: inout OutputRawSpan) {
-    precondition(bytes.byteCount <= part.freeCapacity, "a part has room for what is put into it")
-    unsafe part.withUnsafeMutableBytes { target, count in
-        unsafe bytes.withUnsafeBytes { unsafe UnsafeMutableRawBufferPointer(rebasing: target[count...]).copyMemory(from: $0) }
-        count += bytes.byteCount
+/// The encoded `RangeResponse` of a long range. The database may use the pages of its snapshot again once it has gone away.
+public struct LongRangeReader: ByteSource {
+    private let head: [UInt8]
+    private let rows: RangeRows
+    private let tail: [UInt8]
+    public let heldBytes: Int
+    public private(set) var left: Int
+    /// The row that goes out next: -1 for the head, and the tail after the last. And how much of it has gone out.
+    private var next = -1
+    private var taken = 0
+
+    /// Field 2, `kvs`, with a length.
+    private static var rowTag: UInt8 { 0x12 }
+
+    init(head: [UInt8], rows: RangeRows, tail: [UInt8]) {
+        self.head = head
+        self.rows = rows
+        self.tail = tail
+        self.heldBytes = rows.own.reduce(rows.places.count * MemoryLayout<RangeRows.Place>.stride) { $0 + $1.count }
+        self.left = rows.places.reduce(head.count + tail.count) { sum, place in
+            let count = rows.count(at: place)
+            return sum + 1 + ProtoWriter.size(ofVarint: UInt64(count)) + count
+        }
+    }
+
+    public mutating func fill(_ part: inout OutputRawSpan) throws(StoreError) {
+        self.left -= part.freeCapacity
+        while true {
+            let before = part.byteCount
+            self.write(to: &part)
+            self.taken += part.byteCount - before
+            if part.freeCapacity == 0 { return try self.rows.checkUndisturbed() }
+            self.next += 1
+            self.taken = 0
+        }
+    }
+
+    @inline(__always)
+    private func write(to part: inout OutputRawSpan) {
+        var skip = self.taken
+        if self.next < 0 { return unsafe part.append(self.head.span.bytes, skipping: &skip) }
+        if self.next == self.rows.places.count { return unsafe part.append(self.tail.span.bytes, skipping: &skip) }
+        // Neighbours by key lie anywhere in the file.
+        if self.next + 2 < self.rows.places.count, case .stored(let later) = self.rows.places[self.next + 2] {
+            self.rows.snapshot.prefetch(later)
+        }
+        self.rows.withBytes(at: self.rows.places[self.next]) { row in
+            part.append(Self.rowTag, skipping: &skip)
+            part.append(varint: UInt64(row.byteCount), skipping: &skip)
+            part.append(row, skipping: &skip)
+        }
     }
 }

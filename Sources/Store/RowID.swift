@@ -11,6 +11,9 @@ struct RowID: Hashable, Sendable {
     private static var separator: UInt8 { UInt8(ascii: "_") }
     private static var tombstoneMark: UInt8 { UInt8(ascii: "t") }
 
+    /// Bytes of the key of a row that is no deletion.
+    static var putBytes: Int { 17 }
+
     init(main: Int64, sub: Int64, isTombstone: Bool = false) {
         precondition(sub >= 0 && sub <= Self.maximum, "a transaction has \(sub) changes")
         self.main = main
@@ -26,14 +29,18 @@ struct RowID: Hashable, Sendable {
     }
 
     /// As etcd writes it.
-    var bytes: [UInt8] {
-        let count = self.isTombstone ? 18 : 17
-        return unsafe [UInt8](unsafeUninitializedCapacity: count) { target, filled in
-            unsafe UnsafeMutableRawBufferPointer(target).storeBytes(of: self.main.bigEndian, as: Int64.self)
-            unsafe target[8] = Self.separator
-            unsafe UnsafeMutableRawBufferPointer(target).storeBytes(of: self.sub.bigEndian, toByteOffset: 9, as: Int64.self)
-            if count == 18 { unsafe target[17] = Self.tombstoneMark }
-            filled = count
+    var bytes: [UInt8] { self.withBytes { [UInt8](bytesOf: $0) } }
+
+    /// Lends the same from the stack.
+    @inline(__always)
+    func withBytes<Value, Failure>(_ body: (RawSpan) throws(Failure) -> Value) throws(Failure) -> Value {
+        let sub = UInt64(self.sub)
+        let words = (
+            self.main.bigEndian, (UInt64(Self.separator) << 56 | sub >> 8).bigEndian,
+            (sub << 56 | UInt64(Self.tombstoneMark) << 48).bigEndian
+        )
+        return unsafe try withUnsafeBytes(of: words) { (bytes) throws(Failure) in
+            unsafe try body(bytes.bytes.extracting(0..<(Self.putBytes + (self.isTombstone ? 1 : 0))))
         }
     }
 

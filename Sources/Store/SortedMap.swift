@@ -89,6 +89,19 @@ struct SortedMap<Key: Comparable, Value> {
         }
     }
 
+    /// Lends the values of the keys from `start` on and before `end`, in order, many at a time. No key between is looked at.
+    func forEachRun(from start: Key, to end: Key?, _ body: (Span<Value>) -> Void) {
+        let first = self.chunk(for: start) ?? 0
+        let last = end.map { self.chunk(for: $0) ?? -1 } ?? self.chunks.count - 1
+        for place in stride(from: first, through: last, by: 1) {
+            let values = self.chunks[place].values
+            let low = place == first ? Self.lowerBound(self.chunks[place].keys, start) : 0
+            var high = values.count
+            if place == last, let end { high = Self.lowerBound(self.chunks[place].keys, end) }
+            if low < high { body(values.span.extracting(low..<high)) }
+        }
+    }
+
     /// Changes a share of the values in place, in order from `start` on, and drops those for which `body` returns false.
     ///
     /// - Returns: Where to go on; nil when all were seen.

@@ -18,9 +18,9 @@ extension Store {
         try self.response(to: request, try self.select(request))
     }
 
-    typealias Selection = (found: [(key: Key, id: RowID)], count: Int)
+    typealias Selection = (found: [RowID], count: Int)
 
-    /// The keys that a range may have, before they are filtered and sorted: one more than asked for tells whether there is
+    /// The rows that a range may have, before they are filtered and sorted: one more than asked for tells whether there is
     /// more.
     func select(_ request: RangeRequest) throws(StoreError) -> Selection {
         let current = self.readRevision
@@ -28,55 +28,68 @@ extension Store {
         let revision = request.revision <= 0 ? current : request.revision
         guard revision >= self.compactRevision else { throw .compacted }
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
-        let limit = request.limit > 0 ? Int(clamping: request.limit) : Int.max
         // etcd cuts before it sorts unless an order is asked for, even by another target than the key.
         let isPlain = !request.isFiltered && request.sortOrder == .none
-        let wanted = request.countOnly ? 0 : isPlain && limit < Int.max ? limit + 1 : Int.max
+        let wanted = request.countOnly ? 0 : isPlain && request.mostKeys < .max ? request.mostKeys + 1 : .max
         return self.select(range, at: revision, limit: wanted)
     }
 
     func response(to request: RangeRequest, _ selection: Selection) throws(StoreError) -> RangeResponse {
-        let (found, count) = selection
-        let limit = request.limit > 0 ? Int(clamping: request.limit) : Int.max
         var kvs: [KeyValue] = []
-        kvs.reserveCapacity(found.count)
-        for (_, id) in found { kvs.append(try self.row(id)) }
-        if request.isFiltered { kvs.removeAll { !request.admits($0) } }
-        request.sort(&kvs)
-        let more = kvs.count > limit
-        if more { kvs.removeSubrange(limit...) }
+        kvs.reserveCapacity(selection.found.count)
+        for id in selection.found { kvs.append(try self.row(id)) }
+        if request.rearranges { kvs = request.arrange(kvs).map { kvs[$0] } }
+        let more = kvs.count > request.mostKeys
+        if more { kvs.removeSubrange(request.mostKeys...) }
         if request.keysOnly {
             for index in kvs.indices { kvs[index].value = [] }
         }
-        return RangeResponse(header: ResponseHeader(revision: self.readRevision), kvs: kvs, more: more, count: Int64(count))
+        return RangeResponse(
+            header: ResponseHeader(revision: self.readRevision), kvs: kvs, more: more, count: Int64(selection.count))
     }
 
-    /// The first `limit` keys of a range as a revision left them, and how many it has.
-    func select(
-        _ range: KeyRange, at revision: Int64, limit: Int = .max
-    ) -> (found: [(key: Key, id: RowID)], count: Int) {
+    /// The rows of the first `limit` keys of a range as a revision left them, and how many keys it has.
+    private func select(_ range: KeyRange, at revision: Int64, limit: Int) -> Selection {
         if range.isSingle {
             guard let id = self.index.read(range.start, { $0.at(revision) }) ?? nil else { return ([], 0) }
-            return (limit > 0 ? [(range.start, id)] : [], 1)
+            return (limit > 0 ? [id] : [], 1)
         }
-        var found: [(key: Key, id: RowID)] = []
+        var found: [RowID] = []
         var count = 0
-        self.index.forEach(from: range.start) { key, history in
-            if let end = range.end, key >= end { return false }
-            if let id = history.at(revision) {
-                if count < limit { found.append((key, id)) }
+        self.index.forEachRun(from: range.start, to: range.end) { histories in
+            for place in histories.indices {
+                // Most keys have not changed since: their older rows are left untouched.
+                let latest = histories[place].latest
+                guard let id = latest.main <= revision ? latest : histories[place].at(revision), !id.isTombstone else {
+                    continue
+                }
+                if count < limit { found.append(id) }
                 count += 1
             }
-            return true
         }
         return (found, count)
     }
 
+    /// The keys of a range as a revision left them.
+    func keys(in range: KeyRange, at revision: Int64) -> [(key: Key, id: RowID)] {
+        if range.isSingle { return (self.index.read(range.start) { $0.at(revision) } ?? nil).map { [(range.start, $0)] } ?? [] }
+        var found: [(key: Key, id: RowID)] = []
+        self.index.forEach(from: range.start) { key, history in
+            if let end = range.end, key >= end { return false }
+            if let id = history.at(revision) { found.append((key, id)) }
+            return true
+        }
+        return found
+    }
+
     /// Reads a row that the index knows.
     func row(_ id: RowID) throws(StoreError) -> KeyValue {
-        let bytes = id.bytes
-        guard let value = try self.backend.value(bytes, in: .key) else { throw .damaged(.key, bytes, "is missing") }
-        return try self.decode(value, of: id)
+        try self.decode(try self.bytes(of: id), of: id)
+    }
+
+    func bytes(of id: RowID) throws(StoreError) -> [UInt8] {
+        guard let value = try self.backend.value(id.bytes, in: .key) else { throw .damaged(.key, id.bytes, "is missing") }
+        return value
     }
 
     /// A row from its bytes. A deletion's hold the key alone; the revision is that of the row.
@@ -92,32 +105,36 @@ extension Store {
 }
 
 extension RangeRequest {
-    var isFiltered: Bool {
+    var mostKeys: Int { self.limit > 0 ? Int(clamping: self.limit) : .max }
+
+    /// Whether the answer may have other keys than the index, or have them in another order.
+    var rearranges: Bool { self.isFiltered || self.sortTarget != .key || self.sortOrder == .descend }
+
+    fileprivate var isFiltered: Bool {
         self.minModRevision != 0 || self.maxModRevision != 0 || self.minCreateRevision != 0 || self.maxCreateRevision != 0
     }
 
-    fileprivate func admits(_ kv: KeyValue) -> Bool {
+    private func admits(_ kv: KeyValue) -> Bool {
         (self.maxModRevision == 0 || kv.modRevision <= self.maxModRevision)
             && (self.minModRevision == 0 || kv.modRevision >= self.minModRevision)
             && (self.maxCreateRevision == 0 || kv.createRevision <= self.maxCreateRevision)
             && (self.minCreateRevision == 0 || kv.createRevision >= self.minCreateRevision)
     }
 
-    /// Sorts keys that come in their own order. Equal ones stay in it, whichever way the others go.
-    fileprivate func sort(_ kvs: inout [KeyValue]) {
+    /// Filters and sorts keys that come in their own order. Equal ones stay in it, whichever way the others go.
+    ///
+    /// - Returns: Their places in `kvs`.
+    func arrange(_ kvs: [KeyValue]) -> [Int] {
+        var places = kvs.indices.filter { self.admits(kvs[$0]) }
         let descends = self.sortOrder == .descend
-        if self.sortTarget == .key {
-            if descends { kvs.reverse() }
-            return
-        }
+        if self.sortTarget == .key { return descends ? places.reversed() : places }
         let target = self.sortTarget
         // `sort` is stable in Swift, though it does not promise so: the place of each key decides between equals.
-        var places = Array(kvs.indices)
         places.sort { one, other in
             let order = target.compare(kvs[one], kvs[other])
             return order == 0 ? one < other : descends ? order > 0 : order < 0
         }
-        kvs = places.map { kvs[$0] }
+        return places
     }
 }
 

@@ -89,7 +89,7 @@ extension Store {
     /// Whether a comparison holds: for every key of its range, or, when there is none, for a key that never was.
     fileprivate func holds(_ compare: Compare) throws(StoreError) -> Bool {
         let range = KeyRange(key: compare.key, rangeEnd: compare.rangeEnd)
-        let found = self.select(range, at: self.revision).found
+        let found = self.keys(in: range, at: self.revision)
         guard !found.isEmpty else { return compare.target != .value && compare.holds(for: KeyValue()) }
         for (key, id) in found {
             let kv = compare.target == .value ? try self.row(id) : self.withoutValue(key, id)

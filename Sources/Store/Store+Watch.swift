@@ -15,10 +15,10 @@ extension Store {
         }
         let next = self.revision + 1
         let watcher = Watcher(
-            id: request.watchID != 0 ? request.watchID : self.hub.makeID(), range: range,
+            id: request.watchID != 0 ? request.watchID : self.hub.makeID(),
             withoutPuts: request.filters.contains(.noPut), withoutDeletions: request.filters.contains(.noDelete),
             prevKv: request.prevKv, state: .paused, cursor: request.startRevision == 0 ? next : request.startRevision)
-        let slot = self.hub.insert(watcher)
+        let slot = self.hub.insert(watcher, of: range)
         #if QUORATE_PLANTED_BUGS
             let step: Int64 = self.options.bug == .watchSkipsOnResume ? 1 : self.options.bug == .watchRepeatsOnResume ? -1 : 0
             if watcher.cursor < next, watcher.cursor > 1 { _ = self.hub.update(slot) { $0.cursor += step } }
@@ -46,44 +46,47 @@ extension Store {
     /// read from history when it is resumed, or it is canceled when that was compacted.
     public mutating func pauseWatch(_ id: Int64) {
         guard let slot = self.hub.slot(of: id) else { return }
-        let next = self.revision + 1
-        _ = self.hub.update(slot) { watcher in
-            guard watcher.state == .synced else { return }
-            watcher.cursor = watcher.pending.first?.kv.modRevision ?? max(watcher.cursor, next)
-            watcher.pending = []
-        }
+        self.hub.rewind(slot, at: self.revision)
         self.hub.setState(of: slot, to: .paused)
     }
 
     public mutating func resumeWatch(_ id: Int64) {
-        guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .paused else { return }
-        self.hub.setState(of: slot, to: watcher.cursor > self.revision ? .synced : .behind)
+        self.resumeWatches([id])
     }
 
-    /// Takes what there is to tell: first what has just changed, then a share of history for each watch that is behind.
+    /// Those furthest behind are served first: their receiver may be paused again before all had their turn.
+    public mutating func resumeWatches(_ ids: [Int64]) {
+        var paused: [(cursor: Int64, list: Int, slot: Int)] = []
+        for id in ids {
+            guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .paused else { continue }
+            paused.append((watcher.cursor, watcher.list, slot))
+        }
+        for (cursor, _, slot) in paused.sorted(by: <) {
+            self.hub.setState(of: slot, to: cursor > self.revision ? .synced : .behind)
+        }
+    }
+
+    /// Takes what there is to tell: first what has just changed, then a share of history for watches that are behind.
     /// All events of one revision are in one response, and a watch's responses are in order. A response that is `canceled`
     /// is its watch's last.
     ///
-    /// - Parameter limit: Watches behind to serve in this call; call again while ``hasWatchResponses``.
-    public mutating func nextWatchResponses(limit: Int = 512) throws(StoreError) -> [WatchResponse] {
+    /// - Parameter limit: Shares of history to read in this call, at most; call again while ``hasWatchResponses``.
+    public mutating func nextSharedWatchResponses(limit: Int = 512) throws(StoreError) -> [SharedWatchResponse] {
         if let failure { throw failure }
+        var responses = self.hub.removeDelivered(self.header)
+        try self.catchUp(limit: limit, &responses)
+        for shared in responses { self.counts.events += UInt64(shared.response.events.count * shared.watchIDs.count) }
+        return responses
+    }
+
+    /// The same, with a response for each watch.
+    public mutating func nextWatchResponses(limit: Int = 512) throws(StoreError) -> [WatchResponse] {
         var responses: [WatchResponse] = []
-        let header = self.header
-        for slot in self.hub.removeDelivered() {
-            let response = self.hub.update(slot) { watcher -> WatchResponse? in
-                guard !watcher.pending.isEmpty else { return nil }
-                defer { watcher.pending = [] }
-                return WatchResponse(header: header, watchID: watcher.id, events: watcher.pending)
+        for var shared in try self.nextSharedWatchResponses(limit: limit) {
+            for id in shared.watchIDs {
+                shared.response.watchID = id
+                responses.append(shared.response)
             }
-            guard let response = response ?? nil else { continue }
-            self.counts.events += UInt64(response.events.count)
-            responses.append(response)
-        }
-        var share: Share?
-        for _ in 0..<min(limit, self.hub.queued) {
-            guard let slot = self.hub.dequeue(), let response = try self.catchUp(slot, &share) else { continue }
-            self.counts.events += UInt64(response.events.count)
-            responses.append(response)
         }
         return responses
     }
@@ -104,7 +107,7 @@ extension Store {
             if self.options.bug == .tellsProgressEarly { return WatchResponse(header: self.header, watchID: id) }
         #endif
         guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .synced,
-            watcher.pending.isEmpty
+            watcher.pending == nil
         else { return nil }
         return WatchResponse(header: self.header, watchID: id)
     }
@@ -114,74 +117,59 @@ extension Store {
         guard self.hub.count > 0 else { return }
         for row in self.written {
             let slots = self.hub.matches(Key(row.kv.key))
-            guard !slots.isEmpty else { continue }
-            var plain = Announcement(Self.event(of: row))
-            var withPrevious: Announcement?
-            for slot in slots {
-                guard let wantsPrevious = self.hub.wantsPrevious(slot, of: row.id) else { continue }
-                guard wantsPrevious else {
-                    self.hub.deliver(slot, &plain)
-                    continue
-                }
-                if withPrevious == nil { withPrevious = Announcement(try self.eventWithPrevious(of: row)) }
-                if withPrevious != nil { self.hub.deliver(slot, &withPrevious!) }
+            guard self.hub.deliver(Self.event(of: row), of: row.id, withPrevious: false, to: slots) else { continue }
+            let event = try self.eventWithPrevious(of: row)
+            self.hub.deliver(event, of: row.id, withPrevious: true, to: slots)
+        }
+    }
+
+    /// Reads watches that are behind their share of history. All else waits meanwhile, so there is a budget; a watch that
+    /// wants the same as the one before it costs none of that.
+    private mutating func catchUp(limit: Int, _ responses: inout [SharedWatchResponse]) throws(StoreError) {
+        var budget = (shares: limit, bytes: turnsPerCall * bytesPerTurn, rows: turnsPerCall * rowsPerTurn)
+        var last: (watcher: Watcher, next: Int64, response: Int?)?
+        for _ in 0..<self.hub.queued {
+            guard let slot = self.hub.dequeue(), let watcher = self.hub[slot] else { continue }
+            if watcher.cursor < self.compactRevision {
+                self.hub.remove(slot)
+                let response = WatchResponse(header: self.header, canceled: true, compactRevision: self.compactRevision)
+                responses.append(SharedWatchResponse(response: response, watchIDs: [watcher.id]))
+                continue
             }
+            if last?.watcher.wantsSame(as: watcher) != true {
+                let (turn, response) = try self.readShare(of: watcher)
+                budget = (budget.shares - 1, budget.bytes - turn.bytes, budget.rows - turn.seen)
+                last = (watcher, response.header.revision + 1, response.events.isEmpty ? nil : responses.count)
+                if !response.events.isEmpty { responses.append(SharedWatchResponse(response: response, watchIDs: [])) }
+            }
+            guard let last else { preconditionFailure("a share was read") }
+            if let place = last.response { responses[place].watchIDs.append(watcher.id) }
+            _ = self.hub.update(slot) { $0.cursor = last.next }
+            if last.next > self.revision { self.hub.setState(of: slot, to: .synced) } else { self.hub.enqueue(slot) }
+            if min(budget.shares, budget.bytes, budget.rows) <= 0 { return }
         }
     }
 
-    /// Reads a watch that is behind its share of history, or gives it the one before it where that is the same.
-    private mutating func catchUp(_ slot: Int, _ share: inout Share?) throws(StoreError) -> WatchResponse? {
-        guard let watcher = self.hub[slot] else { return nil }
-        if watcher.cursor < self.compactRevision {
-            self.hub.remove(slot)
-            return WatchResponse(
-                header: self.header, watchID: watcher.id, canceled: true, compactRevision: self.compactRevision)
-        }
-        let own = if let share, share.isFor(watcher) { share } else { try self.readShare(of: watcher) }
-        share = own
-        _ = self.hub.update(slot) { $0.cursor = own.next }
-        if own.next > self.revision { self.hub.setState(of: slot, to: .synced) } else { self.hub.enqueue(slot) }
-        guard !own.events.isEmpty else { return nil }
-        var header = self.header
-        header.revision = own.next - 1
-        return WatchResponse(header: header, watchID: watcher.id, events: own.events)
-    }
-
-    private func readShare(of watcher: Watcher) throws(StoreError) -> Share {
+    /// - Returns: In the response's header, the revision up to which the watch is told everything by it.
+    private func readShare(of watcher: Watcher) throws(StoreError) -> (Turn, WatchResponse) {
         var turn = Turn(watcher)
-        if watcher.range.isSingle {
-            for id in self.index.read(watcher.range.start, { $0.rows(from: watcher.cursor) }) ?? [] {
+        let range = self.hub.range(of: watcher)
+        if range.isSingle {
+            for id in self.index[range.start]?.rows(from: watcher.cursor) ?? [ArraySlice<RowID>]().joined() {
                 guard turn.goesOn(with: id) else { break }
-                guard watcher.wants(id), self.isKept(id, of: watcher.range.start) else { continue }
+                guard watcher.wants(id), self.isKept(id, of: range.start) else { continue }
                 turn.add(Row(id: id, kv: try self.row(id)))
             }
         } else {
-            try self.readRows(&turn)
+            try self.readRows(of: range, &turn)
         }
         var events: [WatchEvent] = []
         events.reserveCapacity(turn.rows.count)
         for row in turn.rows { events.append(watcher.prevKv ? try self.eventWithPrevious(of: row) : Self.event(of: row)) }
+        var header = self.header
         // A watch of what is to come may be ahead of a store that was put in the place of another.
-        return Share(watcher, events: events, next: max(watcher.cursor, turn.next ?? self.revision + 1))
-    }
-
-    /// What a watch behind is told at once. Watches that want the same from the same revision on are told the same: it is
-    /// read once for those that follow each other.
-    private struct Share {
-        private let watcher: Watcher
-        let events: [WatchEvent]
-        /// The revision that the watch goes on from.
-        let next: Int64
-
-        init(_ watcher: Watcher, events: [WatchEvent], next: Int64) {
-            (self.watcher, self.events, self.next) = (watcher, events, next)
-        }
-
-        func isFor(_ other: Watcher) -> Bool {
-            self.watcher.cursor == other.cursor && self.watcher.prevKv == other.prevKv
-                && self.watcher.withoutPuts == other.withoutPuts && self.watcher.withoutDeletions == other.withoutDeletions
-                && self.watcher.range == other.range
-        }
+        header.revision = max(watcher.cursor, turn.next ?? self.revision + 1) - 1
+        return (turn, WatchResponse(header: header, events: events))
     }
 
     /// One share of history: rows that the watch wants.
@@ -190,7 +178,9 @@ extension Store {
         var rows: [Row] = []
         /// The revision that the next turn begins at; nil when history ended first.
         private(set) var next: Int64?
-        private var (revisions, bytes, seen) = (0, 0, 0)
+        private(set) var bytes = 0
+        private(set) var seen = 0
+        private var revisions = 0
         private var last: Int64 = 0
 
         init(_ watcher: Watcher) {
@@ -217,7 +207,7 @@ extension Store {
         }
     }
 
-    private func readRows(_ turn: inout Turn) throws(StoreError) {
+    private func readRows(of range: KeyRange, _ turn: inout Turn) throws(StoreError) {
         let watcher = turn.watcher
         let start = RowID.start(of: max(0, watcher.cursor))
         try self.backend.forEach(in: .key, from: start, to: nil) { (key, value) throws(StoreError) in
@@ -226,7 +216,7 @@ extension Store {
             guard watcher.wants(id) else { return true }
             guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
             let name = Key(fields.key)
-            guard watcher.range.contains(name), self.isKept(id, of: name) else { return true }
+            guard range.contains(name), self.isKept(id, of: name) else { return true }
             turn.add(Row(id: id, kv: try self.decode([UInt8](bytesOf: value), of: id)))
             return true
         }
@@ -258,3 +248,5 @@ private let revisionsPerTurn = 1000
 private let bytesPerTurn = 1 << 20
 /// Rows looked at in a turn, wanted or not.
 private let rowsPerTurn = 10_000
+/// Turns of that size that one call reads, for all watches together.
+private let turnsPerCall = 4

@@ -55,7 +55,7 @@ extension Store {
     /// Carries out a deletion as part of the change being written.
     mutating func deleteRangeWithinWrite(_ request: DeleteRangeRequest) throws(StoreError) -> DeleteRangeResponse {
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
-        let doomed = self.select(range, at: self.readRevision).found
+        let doomed = self.keys(in: range, at: self.readRevision)
         var response = DeleteRangeResponse(deleted: Int64(doomed.count))
         if request.prevKv {
             for (_, id) in doomed { response.prevKvs.append(try self.row(id)) }

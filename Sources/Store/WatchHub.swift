@@ -1,7 +1,7 @@
 internal import EtcdWire
-internal import Platform
 
-/// One open watch: a place in the history, and what is to be told of it.
+/// One open watch: a place in the history, and what is to be told of it. It holds no reference, so that a copy costs
+/// next to nothing: the hub has its range and its events.
 struct Watcher: Sendable {
     /// How the watch gets its events.
     enum State: Sendable {
@@ -14,22 +14,26 @@ struct Watcher: Sendable {
     }
 
     let id: Int64
-    let range: KeyRange
     let withoutPuts: Bool
     let withoutDeletions: Bool
     let prevKv: Bool
     var state = State.behind
     /// Everything before this revision was told, or is not wanted.
     var cursor: Int64
-    /// Events of changes just made, not yet taken. Only while synced.
-    var pending: [WatchEvent] = []
+    /// Events of changes just made, not yet taken: a list of ``SharedEvents``. Only while synced.
+    var pending: Int?
     var isQueued = false
-    /// Of a single key: the list of that key's watches, and where it stands among those that are synced.
+    /// The list of the watches of its range, and where it stands among those that are synced.
     var list = 0
     var place = 0
 
     func wants(_ row: RowID) -> Bool {
         row.main >= self.cursor && !(row.isTombstone ? self.withoutDeletions : self.withoutPuts)
+    }
+
+    func wantsSame(as other: Watcher) -> Bool {
+        self.cursor == other.cursor && self.list == other.list && self.prevKv == other.prevKv
+            && self.withoutPuts == other.withoutPuts && self.withoutDeletions == other.withoutDeletions
     }
 }
 
@@ -40,17 +44,20 @@ struct WatchHub: Sendable {
     /// Looked up, never iterated: its order is no one's.
     private var slotByID: [Int64: Int] = [:]
     private var nextID: Int64 = 1
-    /// The watches of one key: how many there are, and those that are synced.
-    private struct KeyList {
+    /// The watches of one range: how many there are, and those that are synced.
+    private struct List {
+        let range: KeyRange
         var count = 0
         var synced: [Int] = []
     }
-    /// Where the watches of a single key are in `lists`. Looked up, never iterated.
-    private var singles: [Key: Int] = [:]
-    private var lists: [KeyList] = []
+    private var lists: [List] = []
     private var freeLists: [Int] = []
-    /// The synced watches of ranges.
+    /// Where the watches of a single key, and those of another range, are in `lists`. Looked up, never iterated.
+    private var listByKey: [Key: Int] = [:]
+    private var listByRange: [KeyRange: Int] = [:]
+    /// The lists of those other ranges.
     private var ranges = IntervalTree()
+    private var events = SharedEvents()
     /// Synced watches that have something pending, in the order in which they got it.
     private(set) var told: [Int] = []
     /// Watches behind, in the order in which they are served.
@@ -70,10 +77,8 @@ struct WatchHub: Sendable {
         self.slotByID[id]
     }
 
-    /// Whether a watch wants what was there before a row as well; nil when it does not want to hear of the row.
-    func wantsPrevious(_ slot: Int, of row: RowID) -> Bool? {
-        guard self.slots[slot]?.wants(row) == true else { return nil }
-        return self.slots[slot]?.prevKv
+    func range(of watcher: Watcher) -> KeyRange {
+        self.lists[watcher.list].range
     }
 
     mutating func update<Result>(_ slot: Int, _ body: (inout Watcher) -> Result) -> Result? {
@@ -88,7 +93,10 @@ struct WatchHub: Sendable {
         return self.nextID
     }
 
-    mutating func insert(_ watcher: Watcher) -> Int {
+    mutating func insert(_ watcher: Watcher, of range: KeyRange) -> Int {
+        var watcher = watcher
+        watcher.list = (range.isSingle ? self.listByKey[range.start] : self.listByRange[range]) ?? self.makeList(range)
+        self.lists[watcher.list].count += 1
         let slot: Int
         if let reused = self.free.popLast() {
             slot = reused
@@ -97,47 +105,48 @@ struct WatchHub: Sendable {
             slot = self.slots.count
             self.slots.append(watcher)
         }
-        if watcher.range.isSingle {
-            let list = self.join(watcher.range.start)
-            self.slots[slot]?.list = list
-        }
         self.slotByID[watcher.id] = slot
         self.count += 1
         return slot
     }
 
-    private mutating func join(_ key: Key) -> Int {
-        let list: Int
-        if let known = self.singles[key] {
-            list = known
+    private mutating func makeList(_ range: KeyRange) -> Int {
+        let list = self.freeLists.popLast() ?? self.lists.count
+        if list == self.lists.count { self.lists.append(List(range: range)) } else { self.lists[list] = List(range: range) }
+        if range.isSingle {
+            self.listByKey[range.start] = list
         } else {
-            list = self.freeLists.popLast() ?? self.lists.count
-            if list == self.lists.count { self.lists.append(KeyList()) }
-            self.singles[key] = list
+            self.listByRange[range] = list
+            self.ranges.insert(range, list)
         }
-        self.lists[list].count += 1
         return list
     }
 
-    private mutating func leave(_ list: Int, _ key: Key) {
+    private mutating func leave(_ list: Int) {
         self.lists[list].count -= 1
         guard self.lists[list].count == 0 else { return }
-        self.lists[list] = KeyList()
-        self.singles[key] = nil
+        let range = self.lists[list].range
+        if range.isSingle {
+            self.listByKey[range.start] = nil
+        } else {
+            self.listByRange[range] = nil
+            self.ranges.remove(range, list)
+        }
+        self.lists[list].synced = []
         self.freeLists.append(list)
     }
 
     mutating func remove(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
         if watcher.state == .synced { self.unregister(slot) }
-        if watcher.range.isSingle { self.leave(watcher.list, watcher.range.start) }
+        self.leave(watcher.list)
         self.slotByID[watcher.id] = nil
         self.slots[slot] = nil
         self.free.append(slot)
         self.count -= 1
     }
 
-    /// Moves a watch from one state to another. Who leaves `synced` must have its cursor set first.
+    /// Moves a watch from one state to another. Who leaves `synced` is rewound first.
     mutating func setState(of slot: Int, to state: Watcher.State) {
         guard let former = self.slots[slot]?.state, former != state else { return }
         if former == .synced { self.unregister(slot) }
@@ -175,77 +184,83 @@ struct WatchHub: Sendable {
 
     /// The synced watches of a key.
     func matches(_ key: Key) -> [Int] {
-        var slots = self.singles[key].map { self.lists[$0].synced } ?? []
-        self.ranges.forEach(holding: key) { slots.append($0) }
+        var slots = self.listByKey[key].map { self.lists[$0].synced } ?? []
+        self.ranges.forEach(holding: key) { slots += self.lists[$0].synced }
         return slots
     }
 
-    mutating func deliver(_ slot: Int, _ announcement: inout Announcement) {
-        guard self.slots[slot] != nil else { return }
-        if self.slots[slot]!.pending.isEmpty { self.told.append(slot) }
-        announcement.join(&self.slots[slot]!.pending)
+    /// Gives an event to those of the watches that want its row, and want it with or without the previous value.
+    ///
+    /// - Returns: Whether some want it in the other form.
+    @discardableResult
+    mutating func deliver(_ event: WatchEvent, of row: RowID, withPrevious: Bool, to slots: [Int]) -> Bool {
+        var added: Int?
+        var hasOthers = false
+        for slot in slots {
+            guard let watcher = self.slots[slot], watcher.wants(row) else { continue }
+            guard watcher.prevKv == withPrevious else {
+                hasOthers = true
+                continue
+            }
+            let number = added ?? self.events.add(event)
+            added = number
+            if watcher.pending == nil { self.told.append(slot) }
+            let list = self.events.appending(number, for: watcher)
+            self.slots[slot]?.pending = list
+        }
+        return hasOthers
+    }
+
+    /// Drops what a synced watch has pending, and sets its cursor so that history has the same for it.
+    mutating func rewind(_ slot: Int, at revision: Int64) {
+        guard var watcher = self.slots[slot], watcher.state == .synced else { return }
+        watcher.cursor = watcher.pending.flatMap { self.events.firstRevision(of: $0) } ?? max(watcher.cursor, revision + 1)
+        watcher.pending = nil
+        self.slots[slot] = watcher
     }
 
     /// Leaves nothing to what was just changed: every synced watch reads on from what it was told last.
     mutating func fallBehind(after revision: Int64) {
-        self.told = []
-        for slot in self.slots.indices {
-            guard var watcher = self.slots[slot], watcher.state == .synced else { continue }
-            watcher.cursor = watcher.pending.first?.kv.modRevision ?? max(watcher.cursor, revision + 1)
-            watcher.pending = []
-            self.slots[slot] = watcher
+        for slot in self.slots.indices where self.slots[slot]?.state == .synced {
+            self.rewind(slot, at: revision)
             self.setState(of: slot, to: .behind)
         }
+        self.told = []
+        self.events = SharedEvents()
     }
 
-    mutating func removeDelivered() -> [Int] {
-        defer { self.told = [] }
-        return self.told
+    /// Takes all that is pending.
+    mutating func removeDelivered(_ header: ResponseHeader) -> [SharedWatchResponse] {
+        guard !self.told.isEmpty else { return [] }
+        var responses: [SharedWatchResponse] = []
+        var places = [Int](repeating: -1, count: self.events.count)
+        for slot in self.told {
+            guard let watcher = self.slots[slot], let list = watcher.pending else { continue }
+            self.slots[slot]?.pending = nil
+            if places[list] < 0 {
+                places[list] = responses.count
+                let response = WatchResponse(header: header, events: self.events[list])
+                responses.append(SharedWatchResponse(response: response, watchIDs: []))
+            }
+            responses[places[list]].watchIDs.append(watcher.id)
+        }
+        self.told.removeAll(keepingCapacity: true)
+        self.events = SharedEvents()
+        return responses
     }
 
     private mutating func register(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
-        guard watcher.range.isSingle else { return self.ranges.insert(watcher.range, slot) }
         let place = self.lists[watcher.list].synced.count
         self.slots[slot]?.place = place
         self.lists[watcher.list].synced.append(slot)
     }
 
-    /// The last watch of the key takes the place of the one that leaves: ten thousand leave one key in as many steps.
+    /// The last watch of the range takes the place of the one that leaves: ten thousand leave one range in as many steps.
     private mutating func unregister(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
-        guard watcher.range.isSingle else { return self.ranges.remove(watcher.range, slot) }
         guard let last = self.lists[watcher.list].synced.popLast(), last != slot else { return }
         self.lists[watcher.list].synced[watcher.place] = last
         self.slots[last]?.place = watcher.place
-    }
-}
-
-/// One event on its way to many watches. Lists of events that shared their storage before share it after, so that an event
-/// costs each watch a reference, and is encoded once for all of them.
-struct Announcement {
-    let event: WatchEvent
-    private let alone: [WatchEvent]
-    /// Where the list was that was joined last, and what became of it.
-    private var last: (storage: UInt, list: [WatchEvent])?
-
-    init(_ event: WatchEvent) {
-        (self.event, self.alone) = (event, [event])
-    }
-
-    /// To be called once for each watch: only then are all lists still to come as old as this announcement, so that an
-    /// address among them is that of one storage, though nothing here holds it.
-    mutating func join(_ list: inout [WatchEvent]) {
-        if list.isEmpty {
-            list = self.alone
-            return
-        }
-        let storage = list.storage
-        if let last, last.storage == storage {
-            list = last.list
-            return
-        }
-        list.append(self.event)
-        self.last = (storage, list)
     }
 }

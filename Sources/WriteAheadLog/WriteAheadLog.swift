@@ -206,7 +206,12 @@ public final class WriteAheadLog {
         precondition(entries.allSatisfy { $0.kind == .normal || !$0.data.isEmpty }, "a change of members says which")
         var bytes: [UInt8] = []
         bytes.reserveCapacity(entries.reduce(64) { $0 + $1.data.count + 64 })
-        for entry in entries { Frame.append(.entry, entry.encoded(), crc: &self.crc, to: &bytes) }
+        var writer = ProtoWriter()
+        for entry in entries {
+            entry.encode(into: &writer)
+            Frame.append(.entry, writer.bytes, crc: &self.crc, to: &bytes)
+            writer.removeAll()
+        }
         if let state { Frame.append(.state, state.encoded(), crc: &self.crc, to: &bytes) }
         guard !bytes.isEmpty else { return }
         let mustSync = !entries.isEmpty || state.map { $0.term != self.state.term || $0.vote != self.state.vote } ?? false

@@ -48,6 +48,24 @@ struct MemoryTests {
         await cluster.stop()
     }
 
+    @Test("A large value for many watches of one stream is in memory once, and each is told", .timeLimit(.minutes(5)))
+    func largeForMany() async throws {
+        let cluster = try await ChaosCluster([.ours])
+        let member = cluster.members[0]
+        let stream = try RawWatchStream(to: member.clientPort)
+        try await onThread {
+            for _ in 0..<500 { try stream.watch(WatchCreateRequest(key: [1])) }
+            try stream.read(created: 500, events: 0)
+        }
+        let before = try member.memory()
+        // 125 MiB each: more than may wait on a stream as bytes. The second is read from history.
+        let put = PutRequest(key: [1], value: [UInt8](repeating: 7, count: 256 << 10))
+        for _ in 0..<2 { _ = try await cluster.patientConnection(to: 0).put(put) }
+        #expect(try member.memory() < before + 16 * Self.megabyte)
+        try await onThread { try stream.read(created: 500, events: 1000) }
+        await cluster.stop()
+    }
+
     /// A stream's bytes that wait turn its watches off at the high mark of 1 MiB; up to 256 KiB stand before the socket. On top
     /// may come the events of one batch, of 1 MiB here, and what buffers grow by.
     private static let bytesOfReader = 4 * Self.megabyte

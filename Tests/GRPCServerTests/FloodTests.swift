@@ -117,7 +117,7 @@ struct FloodTests {
         }
         #expect(served == 4 && connection.takeFrames().last == .reset(9, HTTP2ErrorCode.refusedStream.rawValue))
         _ = connection.events(WireFrame.window(1, 30_000).bytes + WireFrame.reset(3).bytes)
-        #expect(connection.queued == 60_000)
+        #expect(connection.held == 60_000)
         #expect(connection.events(WireFrame.headers(11, Client.request(), end: true).bytes).count == 1)
     }
 

@@ -61,25 +61,12 @@ struct InnerCallTests {
 
     @Test("A reply in parts comes whole")
     func parts() async throws {
-        var limits = GRPCServerConfiguration.Limits()
-        (limits.streamHighMark, limits.streamLowMark) = (1_000, 400)
-        try await LiveServer.run(limits) { live, _ in
+        try await LiveServer.run { live, _ in
             let reply = Task { try await live.server.call("/test.Live/Never", [], InnerRequest()) }
             let call = try await poll(within: .seconds(10), "the call came") { live.lastContext }
-            let begun = Mutex<StreamCall?>(nil)
-            live.send {
-                $0.begin(call.id, length: 3_000) { stream in
-                    begun.withLock { $0 = stream }
-                    return NotingStream(stream, live.journal)
-                }
-            }
-            let stream = try await poll(within: .seconds(10), "the reply began") { begun.withLock { $0 } }
-            for part in 0..<3 as Range<UInt8> {
-                live.send { $0.part(stream, ByteBuffer(repeating: part, count: 1_000)) }
-                _ = try await poll(within: .seconds(10), "there is room") { stream.canWrite ? true : nil }
-            }
-            #expect(try await reply.value == (0..<3).flatMap { [UInt8](repeating: $0, count: 1_000) })
-            #expect(live.journal.all.last == "closed finished")
+            let message = (0..<3_000).map { UInt8(truncatingIfNeeded: $0 / 7) }
+            live.send { $0.reply(call.id, from: ArraySource(message)) }
+            #expect(try await reply.value == message)
         }
     }
 

@@ -1,71 +1,95 @@
 import NIOCore
+import Platform
+import Synchronization
 import Testing
 
 @testable import GRPCServer
 
+/// Bytes that say how many of them were taken.
+final class ArraySource: ByteSource {
+    private let bytes: [UInt8]
+    private let failsAfter: Int
+    private let place = Atomic(0)
+    let heldBytes = 10
+
+    init(_ bytes: [UInt8], failsAfter: Int = .max) {
+        self.bytes = bytes
+        self.failsAfter = failsAfter
+    }
+
+    var taken: Int { self.place.load(ordering: .relaxed) }
+    var left: Int { self.bytes.count - self.taken }
+
+    func fill(_ part: inout OutputRawSpan) throws {
+        var skip = self.place.add(part.freeCapacity, ordering: .relaxed).oldValue
+        unsafe part.append(self.bytes.span.bytes, skipping: &skip)
+        if self.taken > self.failsAfter { throw CancellationError() }
+    }
+}
+
 @Suite("Replies in parts")
 struct LongReplyTests {
+    private static let message = (0..<100_000).map { UInt8(truncatingIfNeeded: $0 / 7) }
+
     /// A call that waits for its answer.
     private static func connection(_ service: TestService) -> RPCConnection {
-        var limits = GRPCServerConfiguration.Limits()
-        (limits.streamHighMark, limits.streamLowMark) = (40_000, 10_000)
-        var connection = service.connection(limits)
+        var connection = service.connection(GRPCServerConfiguration.Limits())
         _ = connection.call("/test.Echo/Later", [1])
         return connection
     }
 
-    @Test("The message comes whole, however small the client's window is, and no more waits than the marks allow")
+    @Test("The message comes whole, however small the client's window is, and none of it is read ahead")
     func whole() {
         let service = TestService()
         var connection = Self.connection(service)
         _ = connection.receive(.settings([(4, 3)]))
-        let message = (0..<100_000).map { UInt8(truncatingIfNeeded: $0 / 7) }
-        var frames = connection.send { $0.begin(service.calls[0], length: message.count) { service.open($0) } }
-        let call = service.streams[0]
-        var left = message[...]
-        var (isPaused, told) = (false, 0)
-        for _ in 0..<200 where service.journal.all.last != "closed finished" || frames.status == "none" {
-            while !left.isEmpty, !isPaused {
-                let part = left.prefix(7_000)
-                left = left.dropFirst(part.count)
-                frames += connection.send { $0.part(call, ByteBuffer(bytes: part)) }
-                isPaused = !call.canWrite
-            }
-            #expect(connection.http2.queued <= 47_005)
+        let source = ArraySource(Self.message)
+        var frames = connection.send { $0.reply(service.calls[0], from: source) }
+        for round in 0..<200 where source.left > 0 {
+            #expect(source.taken <= round * 1_000)
             frames += connection.receive(.window(1, 1_000), .window(0, 1_000))
-            let count = service.journal.all.count { $0 == "writable" }
-            if count > told { (isPaused, told) = (false, count) }
         }
-        #expect(frames.messages == [message] && frames.status == "0")
-        #expect(frames.filter { $0.type == 1 }.count == 2 && told > 0)
-        #expect(connection.replyCount == 0 && connection.http2.streams.count == 0)
+        #expect(frames.messages == [Self.message] && frames.status == "0")
+        #expect(frames.filter { $0.type == 1 }.count == 2)
+        #expect(connection.replyCount == 0 && connection.http2.streams.count == 0 && connection.http2.held == 0)
     }
 
-    @Test("Its writer is told when the call is over, and a status ends it before its time")
-    func ends() {
-        for (end, said) in [("reset", "cancelled"), ("close", "disconnected"), ("status", "finished")] {
-            let service = TestService()
-            var connection = Self.connection(service)
-            _ = connection.send { $0.begin(service.calls[0], length: 100) { service.open($0) } }
-            _ = connection.send { $0.part(service.streams[0], ByteBuffer(repeating: 1, count: 50)) }
-            switch end {
-            case "reset": _ = connection.receive(.reset(1))
-            case "close": connection.endAll()
-            default: #expect(connection.send { $0.finish(service.calls[0], GRPCStatus(.unavailable, "no")) }.status == "14 no")
-            }
-            #expect(service.journal.all.last == "closed \(said)" && connection.replyCount == 0)
-            #expect(connection.send { $0.part(service.streams[0], ByteBuffer(repeating: 1, count: 50)) }.isEmpty)
-            #expect(connection.send { $0.begin(service.calls[0], length: 9) { service.open($0) } }.isEmpty)
-            #expect(service.streams.count == 1 && service.streams[0].pendingBytes == 0, "none begins when the call has ended")
+    @Test("Its source goes away with the call", arguments: ["reset", "close", "status"])
+    func ends(how: String) {
+        let service = TestService()
+        var connection = Self.connection(service)
+        weak var kept: ArraySource?
+        _ = connection.send {
+            let source = ArraySource(Self.message)
+            kept = source
+            $0.reply(service.calls[0], from: source)
         }
+        #expect(kept != nil)
+        switch how {
+        case "reset": _ = connection.receive(.reset(1))
+        case "close": connection.endAll()
+        default: #expect(connection.send { $0.finish(service.calls[0], GRPCStatus(.unavailable, "no")) }.status == "14 no")
+        }
+        #expect(kept == nil && connection.replyCount == 0 && connection.http2.held == 0)
+        #expect(connection.send { $0.reply(service.calls[0], from: ArraySource([1])) }.isEmpty)
+    }
+
+    @Test("A source that fails ends its call as unavailable, whenever that is", arguments: [0, 20_000, 99_999])
+    func fails(after: Int) {
+        let service = TestService()
+        var connection = Self.connection(service)
+        var frames = connection.send { $0.reply(service.calls[0], from: ArraySource(Self.message, failsAfter: after)) }
+        frames += connection.receive(.window(1, 100_000), .window(0, 100_000))
+        #expect(frames.status.starts(with: "14 "))
+        #expect(frames.filter { $0.type == 0 }.map(\.payload.count).reduce(0, +) <= 5 + after)
+        #expect(connection.replyCount == 0 && connection.http2.streams.count == 0 && connection.http2.held == 0)
     }
 
     @Test("A client that takes nothing of it for too long is not waited for")
     func stalled() {
         let service = TestService()
         var connection = Self.connection(service)
-        _ = connection.send { $0.begin(service.calls[0], length: 100_000) { service.open($0) } }
-        _ = connection.send { $0.part(service.streams[0], ByteBuffer(repeating: 1, count: 80_000)) }
+        _ = connection.send { $0.reply(service.calls[0], from: ArraySource(Self.message)) }
         connection.tick(start + .seconds(119))
         let windows = WireFrame.window(0, 100).bytes + WireFrame.window(1, 100).bytes
         connection.received(ByteBuffer(bytes: windows), at: start + .seconds(119))
@@ -74,6 +98,6 @@ struct LongReplyTests {
         _ = connection.http2.takeFrames()
         connection.tick(start + .seconds(239))
         #expect(connection.http2.takeFrames() == [.reset(1, HTTP2ErrorCode.enhanceYourCalm.rawValue)])
-        #expect(service.journal.all.last == "closed stalled" && connection.replyCount == 0)
+        #expect(connection.http2.held == 0 && connection.replyCount == 0)
     }
 }

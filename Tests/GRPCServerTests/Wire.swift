@@ -185,7 +185,7 @@ extension HTTP2Connection {
 extension HTTP2Connection.Event {
     var key: StreamKey {
         switch self {
-        case .request(let key, _, _), .data(let key, _, _), .reset(let key, _), .drained(let key): key
+        case .request(let key, _, _), .data(let key, _, _), .reset(let key, _), .drained(let key), .sourceFailed(let key): key
         }
     }
 
@@ -196,6 +196,7 @@ extension HTTP2Connection.Event {
             "data \(key.slot).\(key.generation) \(Array(bytes.readableBytesView))\(isEnd ? " end" : "")"
         case .reset(let key, let code): "reset \(key.slot).\(key.generation) \(code)"
         case .drained(let key): "drained \(key.slot).\(key.generation)"
+        case .sourceFailed(let key): "source failed \(key.slot).\(key.generation)"
         }
     }
 }

@@ -55,6 +55,9 @@ final class CoreCluster {
     /// What watches were told.
     private(set) var watched: [WatchResponse] = []
     private(set) var snapshotsSent = 0
+    /// While this is set, databases stay on their way.
+    var holdsTransfers = false
+    private(set) var transfers: [(from: Int, transfer: SnapshotTransfer)] = []
     /// How long each step of a defragmentation takes.
     var defragmentationTime = Duration.zero
     /// Heartbeats that each message takes, besides the one to the next step.
@@ -193,18 +196,21 @@ final class CoreCluster {
             let effects = try machine.core.turn(events, uptime: self.uptime, now: Timestamp(seconds: 1)) { messages in
                 for message in messages { self.sent.append((self.uptime + Self.heartbeat * self.delay, number, message)) }
             }
-            for (call, answer) in effects.answers { self.answers[call] = answer }
+            for (call, answer) in effects.answers { self.answers[call] = answer.decoded }
             if let step = effects.defragmentation {
                 machine.defragmentation = (step, self.uptime + self.defragmentationTime)
             }
-            self.watched += effects.watches.map(\.response)
+            self.watched += effects.watches.flatMap(\.responses).map(\.response)
             for check in effects.passwordChecks {
                 // Passwords are their own hashes here.
                 let isRight = check.hash == Array(check.request.password.utf8)
                 machine.events.append(.passwordChecked(check, isRight: isRight))
             }
             for case (_, .success(let renewal)) in effects.keepAlives { self.renewals.append(renewal.ttl) }
-            for transfer in effects.snapshots { try self.deliver(transfer, from: number) }
+            self.transfers += effects.snapshots.map { (number, $0) }
+            guard !self.holdsTransfers else { continue }
+            for (from, transfer) in self.transfers { try self.deliver(transfer, from: from) }
+            self.transfers = []
         }
         let due = self.sent.filter { $0.at <= self.uptime }
         self.sent.removeAll { $0.at <= self.uptime }

@@ -52,6 +52,22 @@ struct LogMemoryTests {
         #expect(try cluster.run { Set(cluster.machines.map(\.revision)).count == 1 })
     }
 
+    @Test("The log is kept for whom a database is on its way, up to a limit", arguments: [(100, 1), (250, 2)])
+    func slowTransfer(puts: Int, databases: Int) throws {
+        let cluster = try self.cluster()
+        cluster.cutOff = [(try #require(cluster.leader) + 1) % 3]
+        _ = try self.put(60, cluster)
+        cluster.cutOff = []
+        cluster.holdsTransfers = true
+        #expect(try cluster.run { !cluster.transfers.isEmpty })
+        #expect(try self.put(puts, cluster) <= 9 * Self.catchUpBytes)
+        cluster.holdsTransfers = false
+        #expect(try cluster.run { Set(cluster.machines.map(\.revision)).count == 1 })
+        #expect(cluster.snapshotsSent == databases)
+        _ = try self.put(20, cluster)
+        #expect(try self.put(20, cluster) <= 2 * Self.catchUpBytes + 1000)
+    }
+
     @Test("Who misses little has it from the log")
     func littleBehind() throws {
         let cluster = try self.cluster()

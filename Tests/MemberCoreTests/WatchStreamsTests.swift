@@ -1,5 +1,6 @@
 internal import EtcdWire
 @testable internal import MemberCore
+internal import Platform
 internal import Store
 internal import Testing
 
@@ -30,7 +31,7 @@ struct WatchStreamsTests {
         }
 
         mutating func say(_ request: WatchRequest, on stream: UInt64) -> [WatchResponse] {
-            self.streams.receive(request, on: StreamID(raw: stream), &self.store).map(\.response)
+            self.streams.receive(request, on: StreamID(raw: stream), &self.store).flatMap(\.responses).map(\.response)
         }
 
         mutating func create(_ key: String, on stream: UInt64, id: Int64 = 0, from revision: Int64 = 0) -> WatchResponse? {
@@ -40,14 +41,14 @@ struct WatchStreamsTests {
 
         /// Which watches are told how far they are.
         mutating func tick(_ uptime: Duration) -> [Int64] {
-            self.streams.tick(self.store, uptime: uptime).map(\.response.watchID)
+            self.streams.tick(self.store, uptime: uptime).flatMap(\.responses).map(\.response.watchID)
         }
 
         /// Everything there is to tell, by stream.
         mutating func take() throws -> [UInt64: [WatchResponse]] {
             var all: [UInt64: [WatchResponse]] = [:]
             repeat {
-                for message in try self.streams.collect(&self.store) {
+                for message in try self.streams.collect(&self.store).flatMap(\.responses) {
                     all[message.stream.raw, default: []].append(message.response)
                 }
             } while self.store.hasWatchResponses
@@ -156,6 +157,52 @@ struct WatchStreamsTests {
         #expect(world.tick(.seconds(9)).isEmpty)
         #expect(world.tick(.seconds(10)) == [1])
         #expect(world.tick(.seconds(20)) == [0, 1])
+    }
+
+    @Test("What many are told is encoded once, and is their responses byte for byte", arguments: [1, 7, 333, .max])
+    func sharedBytes(part: Int) throws {
+        var world = try World(fragmentBytes: 300)
+        for stream in [1, 2] as [UInt64] { world.streams.open(StreamID(raw: stream)) }
+        for (stream, id) in [(1, 0), (1, 127), (1, 128), (2, -5), (1, .max), (2, 0)] as [(UInt64, Int64)] {
+            _ = world.create("a", on: stream, id: id)
+        }
+        for (puts, fragments) in [(1, 1), (3, 3)] {
+            for number in 0..<puts { try world.put("a", String(repeating: "\(number)", count: 200)) }
+            let messages = try world.streams.collect(&world.store)
+            #expect(messages.map(\.receivers.count) == [6] && messages.map(\.fragments.count) == [fragments])
+            var (expected, sent): ([StreamID: [UInt8]], [StreamID: [UInt8]]) = ([:], [:])
+            for (stream, response) in messages[0].responses {
+                let bytes = response.encoded()
+                expected[stream, default: []] += [0, 0, 0, UInt8(bytes.count >> 8), UInt8(bytes.count & 255)] + bytes
+            }
+            var sources: [(StreamID, WatchBytes)] = []
+            WatchBytes.forEach(of: messages[0]) { sources.append(($0, $1)) }
+            #expect(sources.map(\.1.messageCount).reduce(0, +) == 6 * fragments)
+            for (stream, var bytes) in sources {
+                while bytes.left > 0 { sent[stream, default: []] += try bytes.take(min(part, bytes.left)) }
+            }
+            #expect(sent == expected)
+        }
+    }
+
+    @Test("Each watch of a stream that is paused again and again has its turn")
+    func fairness() throws {
+        var world = try World()
+        let stream = StreamID(raw: 1)
+        world.streams.open(stream)
+        for number in 0..<1000 { _ = world.create("k\(number)", on: 1) }
+        var heard: Set<Int64> = []
+        for _ in 0..<3 {
+            world.streams.pause(stream, &world.store)
+            for number in 0..<1000 { try world.put("k\(number)") }
+            // While it is paused, the store forgets who stood in line.
+            #expect(try world.take().isEmpty)
+            world.streams.resume(stream, &world.store)
+            let told = try world.streams.collect(&world.store).flatMap(\.receivers)
+            #expect(told.count < 1000)
+            heard.formUnion(told.map(\.watchID))
+        }
+        #expect(heard.count == 1000)
     }
 
     @Test("A closed stream leaves no watch behind")

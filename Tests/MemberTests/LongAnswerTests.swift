@@ -19,7 +19,6 @@ private final class LongAnswerBench {
     private let calls = Mailbox<CallID>()
     private let batches = Mailbox<ReplyBatch>()
     private(set) var connection: DetachedConnection
-    let jobs = Mailbox<@Sendable () -> Void>()
     /// What came on each stream: the bytes of its DATA, and the last HEADERS.
     private(set) var received: [UInt32: [UInt8]] = [:]
     private(set) var trailers: [UInt32: [UInt8]] = [:]
@@ -68,7 +67,9 @@ private final class LongAnswerBench {
             preconditionFailure("300 keys are many")
         }
         let snapshot = try self.backend.snapshot()
-        LongAnswer.begin(range, snapshot, to: call, self.jobs) { [batches] in batches.send($0) }
+        var batch = ReplyBatch()
+        batch.reply(call, range, from: snapshot)
+        self.batches.send(batch)
         return { [weak snapshot] in snapshot }
     }
 
@@ -82,19 +83,12 @@ private final class LongAnswerBench {
     func disconnect() { self.connection.end() }
     func wait(seconds: Int64) { self.connection.wait(seconds: seconds) }
 
-    /// Does all that threads would.
-    /// - Returns: How many jobs there were for the one that reads.
-    @discardableResult
-    func work() -> Int {
-        var count = 0
-        while true {
-            let (jobs, batches) = (self.jobs.receive(blocking: false) ?? [], self.batches.receive(blocking: false) ?? [])
-            if jobs.isEmpty && batches.isEmpty { return count }
-            for job in jobs { job() }
-            for batch in batches { self.connection.send(batch) }
-            self.read()
-            count += jobs.count
-        }
+    func closeDatabase() throws { try self.backend.close() }
+
+    /// Does what the event loop would.
+    func work() {
+        for batch in self.batches.receive(blocking: false) ?? [] { self.connection.send(batch) }
+        self.read()
     }
 
     private func send(_ bytes: [UInt8]) {
@@ -139,15 +133,14 @@ struct LongAnswerTests {
         }
         #expect(try bench.received[1] == bench.expected())
         #expect(bench.trailers[1] == Self.ok && snapshot() == nil)
-        #expect(most <= 5 << 18, "the mark, and a part")
+        #expect(most <= 300 * 16, "where the rows are, and none of them")
     }
 
     @Test("A client that takes nothing holds up no other, and is read for no more")
     func slow() throws {
         let bench = try LongAnswerBench(valueBytes: 10_000)
         let snapshots = [try bench.ask(1), try bench.ask(3)]
-        #expect(bench.work() < 12)
-        #expect(bench.work() == 0)
+        bench.work()
         for _ in 0..<50 where bench.trailers[3] == nil {
             bench.open(3, 100_000)
             bench.work()
@@ -167,15 +160,14 @@ struct LongAnswerTests {
         case "gone": bench.disconnect()
         case "stuck": bench.wait(seconds: 121)
         default:
-            bench.jobs.close()
-            for _ in 0..<40 {
-                bench.open(1, 50_000)
-                bench.work()
-            }
-            // 14: unavailable.
+            let before = bench.received[1]
+            try bench.closeDatabase()
+            bench.open(1, 50_000)
+            // Another may write to the file now. 14: unavailable.
+            #expect(bench.received[1] == before)
             #expect(bench.trailers[1]?.starts(with: Array("\0\u{b}grpc-status\u{2}14".utf8)) == true)
         }
-        #expect(bench.work() <= 1)
+        bench.work()
         #expect(snapshot() == nil)
     }
 

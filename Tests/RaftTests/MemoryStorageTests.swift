@@ -18,7 +18,7 @@ import Testing
                 case 8 where last >= first:
                     let through = first + UInt64(dice.below(Int(last - first) + 1))
                     let (count, bytes) = (dice.below(20), dice.below(60))
-                    storage.compact(through: through, keeping: UInt64(count), bytes: bytes)
+                    storage.compact(through: storage.start(ofLast: UInt64(count), bytes: bytes, through: through) - 1)
                     func isKept(_ index: UInt64) -> Bool {
                         let kept = index...through
                         return kept.count <= count && kept.reduce(0) { $0 + (plain[$1]?.data.count ?? 0) } <= bytes

@@ -11,19 +11,26 @@ struct LongRangeTests {
     private static func bytes(of answer: Store.RangeAnswer, _ backend: BoltBackend, part: Int = .max) throws -> [UInt8]? {
         guard case .long(let range) = answer else { return nil }
         var reader = try range.reader(of: backend.snapshot())
-        defer { reader.close() }
         var bytes: [UInt8] = []
-        while reader.left > 0 {
-            let (left, size) = (reader.left, min(part, reader.left))
-            bytes += try unsafe [UInt8](unsafeUninitializedCapacity: size) { target, count in
-                let target = UnsafeMutableRawBufferPointer(target)
-                var span = unsafe OutputRawSpan(buffer: target, initializedCount: 0)
-                try reader.read(into: &span)
-                count = unsafe span.finalize(for: target)
-            }
-            #expect(reader.left < left && bytes.count + reader.left == reader.count)
-        }
+        while reader.left > 0 { bytes += try reader.take(min(part, reader.left)) }
         return bytes
+    }
+
+    /// Every order and target, also a target without an order, with and without limit, filter and values.
+    private static var arrangements: [RangeRequest] {
+        RangeRequest.SortOrder.allCases.flatMap { order in
+            RangeRequest.SortTarget.allCases.flatMap { target in
+                (0..<8).map { choice in
+                    var request = RangeRequest(key: Array("k".utf8), rangeEnd: Array("l".utf8))
+                    request.sortOrder = order
+                    request.sortTarget = target
+                    request.limit = choice & 1 == 0 ? 0 : 150
+                    request.minModRevision = choice & 2 == 0 ? 0 : 800
+                    request.keysOnly = choice & 4 != 0
+                    return request
+                }
+            }
+        }
     }
 
     @Test("What another thread reads is the answer, byte for byte, whatever is committed")
@@ -41,13 +48,13 @@ struct LongRangeTests {
             }
         }
         for number in 0..<1000 {
-            try put(number, number)
+            try put(number, number * 37 % 1000)
             if number == 200 {
                 let request = RangeRequest(key: Array("k".utf8), rangeEnd: Array("l".utf8))
                 let expected = try store.range(request).encoded()
                 #expect(try Self.bytes(of: store.range(request, committed: 0), backend) == expected, "nothing is committed")
             }
-            guard number == 700 else { continue }
+            guard number == 850 else { continue }
             try store.prepareCommit()
             try backend.commit()
             committed = store.revision
@@ -58,14 +65,17 @@ struct LongRangeTests {
             var request = RangeRequest(key: Array("k".utf8), rangeEnd: Array("l".utf8))
             change(&request)
             let expected = try store.range(request).encoded()
-            for part in [100, 101, 1000, 5000, .max] {
+            for part in [3, 101, 1000, 5000, .max] {
                 #expect(try Self.bytes(of: store.range(request, committed: committed), backend, part: part) == expected)
             }
         }
-        // Of few keys, or ones that must be sorted first, the answer comes at once.
-        for change: (inout RangeRequest) -> Void in [
-            { $0.limit = 50 }, { $0.keysOnly = true }, { $0.countOnly = true }, { $0.sortOrder = .descend },
-        ] {
+        for request in Self.arrangements {
+            let isSame =
+                try Self.bytes(of: store.range(request, committed: committed), backend) == store.range(request).encoded()
+            #expect(isSame, "\(request)")
+        }
+        // Of few keys the answer comes at once.
+        for change: (inout RangeRequest) -> Void in [{ $0.limit = 2 }, { $0.countOnly = true }] {
             var request = RangeRequest(key: Array("k".utf8), rangeEnd: Array("l".utf8))
             change(&request)
             guard case .response(let response) = try store.range(request, committed: committed) else {

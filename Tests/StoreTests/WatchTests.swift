@@ -26,6 +26,30 @@ import Testing
         #expect(bench.store.hasWatchResponses == false)
     }
 
+    @Test func watchesThatAreToldTheSameShareOneResponse() throws {
+        var bench = Bench()
+        for number in 0..<400 {
+            _ = bench.store.createWatch(
+                WatchCreateRequest(key: self.key("a"), rangeEnd: number % 2 == 0 ? [] : self.key("c"), prevKv: number % 4 < 2))
+        }
+        for key in ["a", "b", "a"] { try bench.put(key, "v") }
+        let responses = try bench.store.nextSharedWatchResponses()
+        #expect(responses.map(\.watchIDs.count) == [100, 100, 100, 100])
+        let kinds = responses.map { [$0.response.events.count, $0.response.events.count { $0.prevKv != nil }] }
+        #expect(Set(kinds) == [[2, 0], [2, 1], [3, 0], [3, 1]])
+    }
+
+    @Test func oneCallReadsLittleHistoryHoweverManyAreBehind() throws {
+        var bench = Bench()
+        for number in 0..<40 {
+            try bench.put("k\(number)", String(repeating: "v", count: 1 << 19))
+            _ = bench.store.createWatch(WatchCreateRequest(key: self.key("k\(number)"), startRevision: 1))
+        }
+        var counts: [Int] = []
+        while bench.store.hasWatchResponses { counts.append(try bench.store.nextWatchResponses().count) }
+        #expect(counts.reduce(0, +) == 40 && counts.allSatisfy { $0 <= 8 })
+    }
+
     @Test func refusals() {
         var store = Store.inMemory()
         let compacted = "etcdserver: mvcc: required revision has been compacted"

@@ -28,6 +28,11 @@ static inline void quorate_prefetch(const void *address) {
     __builtin_prefetch(address);
 }
 
+/// Reads a byte for nothing but that its page is in memory afterwards.
+static inline void quorate_touch(const void *address) {
+    (void)*(const volatile char *)address;
+}
+
 /// Names the calling thread, as debuggers and `ps` show it: at most 15 bytes.
 void quorate_name_thread(const char *name);
 

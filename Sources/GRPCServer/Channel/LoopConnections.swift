@@ -27,6 +27,7 @@ final class LoopConnections {
 
     let number: UInt32
     let counter: CallCounter
+    let writers = LongWriters()
     private var slots: [Slot] = []
     private var free: [Int] = []
     /// The places that have been given answers since they were last flushed.
@@ -71,6 +72,7 @@ final class LoopConnections {
     /// Hands answers to their connections, and then lets each send all it has at once.
     func answer(_ parts: [ReplyBatch.Part]) {
         for part in parts {
+            if part.entries.contains(where: \.isSmallReply) { self.writers.noteSmallReply() }
             for entry in part.entries {
                 let index = Int(entry.call.connection)
                 guard index < self.slots.count, self.slots[index].generation == entry.call.connectionGeneration,
@@ -94,10 +96,7 @@ final class LoopConnections {
         let index = Int(entry.call.connection)
         guard index < self.slots.count, self.slots[index].generation == entry.call.connectionGeneration,
             let call = self.slots[index].connection as? InnerCall
-        else {
-            if case .message(let stream) = entry.kind { stream.arrived(entry.count) }
-            return
-        }
+        else { return entry.arrive() }
         call.answer(entry, arena)
     }
 
@@ -121,6 +120,7 @@ final class LoopConnections {
 
     func closeAll() {
         for connection in self.slots.compactMap(\.connection) { connection.close() }
+        self.writers.removeAll()
     }
 
     func tick() {

@@ -18,6 +18,7 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
     private var context: ChannelHandlerContext?
     private var isFlushing = false
     private var hasAnswers = false
+    private var awaitsTurn = false
     private var isReadHeld = false
     /// When to close, once our side has ended: the client gets our last words, and ends its side.
     private var closesAt: NIODeadline?
@@ -137,22 +138,39 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
 
     // MARK: Writing
 
+    func takeTurn() {
+        self.awaitsTurn = false
+        self.rpc.http2.outputMark = min(self.rpc.limits.outputMark, self.connections.writers.writeBytes)
+        self.flush()
+    }
+
+    /// Writes what there is. What comes of the streams' queues after that waits for the connection's next turn.
     private func flush() {
         guard let context = self.context, !self.isFlushing, self.closesAt == nil else { return }
         self.isFlushing = true
-        while self.rpc.http2.output.readableBytes > 0, context.channel.isWritable {
-            self.rpc.counter.writes(bytes: self.rpc.http2.output.readableBytes)
-            context.writeAndFlush(self.wrapOutboundOut(self.rpc.http2.output), promise: nil)
-            if self.rpc.http2.output.capacity > Self.keptCapacity {
-                self.rpc.http2.output = ByteBuffer()
-                self.rpc.http2.output.reserveCapacity(4096)
-            } else {
-                self.rpc.http2.output.clear()
+        if context.channel.isWritable {
+            if self.rpc.http2.canPump || self.rpc.http2.hasPending { self.rpc.pump() }
+            self.write(context)
+            if self.rpc.http2.canPump, !self.awaitsTurn {
+                self.awaitsTurn = true
+                self.connections.writers.append(self, on: context.eventLoop)
             }
-            self.rpc.pump()
         }
         self.isFlushing = false
+        self.rpc.roundEnded()
         if self.rpc.http2.isFinished { self.finish(context) }
+    }
+
+    private func write(_ context: ChannelHandlerContext) {
+        guard self.rpc.http2.output.readableBytes > 0 else { return }
+        self.rpc.counter.writes(bytes: self.rpc.http2.output.readableBytes)
+        context.writeAndFlush(self.wrapOutboundOut(self.rpc.http2.output), promise: nil)
+        if self.rpc.http2.output.capacity > Self.keptCapacity {
+            self.rpc.http2.output = ByteBuffer()
+            self.rpc.http2.output.reserveCapacity(4096)
+        } else {
+            self.rpc.http2.output.clear()
+        }
     }
 
     /// Ends our side when all is written. A close at once would take it away from the client: what the socket has not taken,

@@ -1,8 +1,7 @@
 internal import NIOCore
+internal import Platform
 
 extension HTTP2Connection {
-    /// Bodies up to this size are put together; a larger one is kept as it came.
-    private static let copyLimit = 16 << 10
     /// What an answer pays for of the client's control frames: it acknowledges, measures and opens windows.
     private static let permitsPerAnswer: Int64 = 4
 
@@ -10,9 +9,11 @@ extension HTTP2Connection {
     /// - Parameters:
     ///   - head: A header block to send before all else.
     ///   - lead: Bytes before the body: one, and then four.
+    ///   - source: Bytes after the body, read when they can be sent.
     ///   - trailers: The header block that ends the stream; an empty one where nothing follows the body.
     mutating func send(
-        _ key: StreamKey, head: [UInt8]? = nil, lead: (UInt8, UInt32)? = nil, body: ByteBuffer? = nil, trailers: [UInt8]? = nil
+        _ key: StreamKey, head: [UInt8]? = nil, lead: (UInt8, UInt32)? = nil, body: ByteBuffer? = nil,
+        source: (any ByteSource)? = nil, trailers: [UInt8]? = nil
     ) {
         guard self.failure == nil, let slot = self.streams.slot(key), !self.streams[slot].isEnding else { return }
         let id = self.streams[slot].id
@@ -20,9 +21,11 @@ extension HTTP2Connection {
         self.pingPolicy.sent()
         if let head { self.output.writeHeaders(head, stream: id, endStream: false, maxFrameSize: self.peerMaxFrame) }
         if let body { self.write(slot, id, lead, body) }
+        if let source, source.left > 0 { self.enqueue(slot) { $0.append(source) } }
+        defer { self.pump() }
         guard let trailers else { return }
         self.streams[slot].isEnding = true
-        if self.streams[slot].queued == 0 {
+        if self.streams[slot].queue.count == 0 {
             self.finish(slot, trailers)
         } else {
             self.streams[slot].trailers = trailers
@@ -41,9 +44,21 @@ extension HTTP2Connection {
         self.close(slot, byUs: true)
     }
 
+    /// Drops what waits on a stream.
+    mutating func discardQueue(_ key: StreamKey) {
+        guard let slot = self.streams.slot(key) else { return }
+        self.held -= self.streams[slot].queue.held
+        self.streams[slot].queue = SendQueue()
+    }
+
     /// Bytes that wait on a stream.
     func queued(_ key: StreamKey) -> Int {
-        self.streams.slot(key).map { self.streams[$0].queued } ?? 0
+        self.streams.slot(key).map { self.streams[$0].queue.count } ?? 0
+    }
+
+    /// Bytes of memory that those take.
+    func held(_ key: StreamKey) -> Int {
+        self.streams.slot(key).map { self.streams[$0].queue.held } ?? 0
     }
 
     /// Reports from now on when less waits on a stream.
@@ -54,51 +69,28 @@ extension HTTP2Connection {
     private mutating func write(_ slot: Int, _ id: UInt32, _ lead: (UInt8, UInt32)?, _ body: ByteBuffer) {
         let total = body.readableBytes + (lead == nil ? 0 : 5)
         guard total > 0 else { return }
-        if self.streams[slot].queued == 0, total <= self.streams[slot].sendWindow, total <= self.sendWindow,
-            total <= self.peerMaxFrame, self.output.readableBytes < self.limits.outputMark
+        if self.streams[slot].queue.count == 0, total <= self.streams[slot].sendWindow, total <= self.sendWindow,
+            total <= self.peerMaxFrame, self.output.readableBytes < self.outputMark
         {
             self.streams[slot].sendWindow -= total
             self.sendWindow -= total
             self.output.writeFrameHeader(.data, [], stream: id, length: total)
-            Self.append(lead, to: &self.output)
+            if let lead { self.output.writeMultipleIntegers(lead.0, lead.1) }
             self.output.writeImmutableBuffer(body)
             return
         }
-        self.enqueue(slot, lead, body)
-        self.streams[slot].queued += total
-        self.queued += total
+        self.enqueue(slot) { $0.append(lead, body) }
+    }
+
+    private mutating func enqueue(_ slot: Int, _ append: (inout SendQueue) -> Void) {
+        self.held -= self.streams[slot].queue.held
+        append(&self.streams[slot].queue)
+        self.held += self.streams[slot].queue.held
         self.makeReady(slot)
-        self.pump()
-    }
-
-    private static func append(_ lead: (UInt8, UInt32)?, to buffer: inout ByteBuffer) {
-        guard let lead else { return }
-        buffer.writeMultipleIntegers(lead.0, lead.1)
-    }
-
-    /// Small bodies share a buffer, so that a long queue is made of few.
-    private mutating func enqueue(_ slot: Int, _ lead: (UInt8, UInt32)?, _ body: ByteBuffer) {
-        let last = self.streams[slot].queue.count - 1
-        let isLarge = body.readableBytes > Self.copyLimit
-        if last >= 0, self.streams[slot].isTailOurs, self.streams[slot].queue[last].readableBytes < 2 * Self.copyLimit {
-            Self.append(lead, to: &self.streams[slot].queue[last])
-            if !isLarge { self.streams[slot].queue[last].writeImmutableBuffer(body) }
-        } else {
-            var tail = ByteBuffer()
-            tail.reserveCapacity(5 + (isLarge ? 0 : body.readableBytes))
-            Self.append(lead, to: &tail)
-            if !isLarge { tail.writeImmutableBuffer(body) }
-            if tail.readableBytes > 0 { self.streams[slot].queue.append(tail) }
-            self.streams[slot].isTailOurs = true
-        }
-        if isLarge {
-            self.streams[slot].queue.append(body)
-            self.streams[slot].isTailOurs = false
-        }
     }
 
     mutating func makeReady(_ slot: Int) {
-        guard self.streams[slot].queued > 0, self.streams[slot].sendWindow > 0, !self.streams[slot].isInReadyQueue else {
+        guard self.streams[slot].queue.count > 0, self.streams[slot].sendWindow > 0, !self.streams[slot].isInReadyQueue else {
             return
         }
         self.streams[slot].isInReadyQueue = true
@@ -110,17 +102,27 @@ extension HTTP2Connection {
         }
     }
 
+    /// Whether something may wait for nothing but room in the output.
+    var canPump: Bool { self.failure == nil && self.readyHead < self.ready.count && self.sendWindow > 0 }
+
     /// Sends what waits, a frame from each stream in turn, as far as the windows and the output's mark allow.
     mutating func pump() {
-        guard self.failure == nil else { return }
-        while self.readyHead < self.ready.count, self.sendWindow > 0, self.output.readableBytes < self.limits.outputMark {
+        guard self.canPump else { return }
+        while self.canPump, self.output.readableBytes < self.outputMark {
             let key = self.ready[self.readyHead]
             self.readyHead += 1
             guard let slot = self.streams.slot(key) else { continue }
             self.streams[slot].isInReadyQueue = false
-            self.writeFrame(slot)
+            guard self.writeFrame(slot) else {
+                self.discardQueue(key)
+                // Trailers that wait would say that all was sent.
+                if self.streams[slot].isEnding { self.reset(key, .internalError) }
+                // First: who hears that nothing waits any more takes the body for complete.
+                self.pending.insert(.sourceFailed(key), at: 0)
+                continue
+            }
             if self.streams[slot].reportsDraining { self.pending.append(.drained(key)) }
-            if self.streams[slot].queued == 0, let trailers = self.streams[slot].trailers {
+            if self.streams[slot].queue.count == 0, let trailers = self.streams[slot].trailers {
                 self.finish(slot, trailers)
             } else {
                 self.makeReady(slot)
@@ -135,25 +137,26 @@ extension HTTP2Connection {
         }
     }
 
-    private mutating func writeFrame(_ slot: Int) {
-        var left = min(self.streams[slot].queued, self.streams[slot].sendWindow, self.sendWindow, self.peerMaxFrame)
-        guard left > 0 else { return }
-        self.output.writeFrameHeader(.data, [], stream: self.streams[slot].id, length: left)
-        self.streams[slot].queued -= left
-        self.queued -= left
-        self.streams[slot].sendWindow -= left
-        self.sendWindow -= left
-        // A frame of some size is work worth a window update or two; many tiny ones are the client's doing.
-        if left >= 1024 { self.control.give(Self.permitsPerAnswer) }
-        while left > 0 {
-            let count = min(left, self.streams[slot].queue[0].readableBytes)
-            if var part = self.streams[slot].queue[0].readSlice(length: count) { self.output.writeBuffer(&part) }
-            left -= count
-            if self.streams[slot].queue[0].readableBytes == 0 {
-                self.streams[slot].queue.removeFirst()
-                if self.streams[slot].queue.isEmpty { self.streams[slot].isTailOurs = false }
-            }
+    /// - Returns: False where a source has failed; nothing is written then.
+    private mutating func writeFrame(_ slot: Int) -> Bool {
+        let allowed = min(self.streams[slot].queue.count, self.streams[slot].sendWindow, self.sendWindow, self.outputMark)
+        let count = min(allowed, self.peerMaxFrame)
+        guard count > 0 else { return true }
+        // Once, for the frames to come: a buffer that doubles copies what it has each time.
+        self.output.reserveCapacity(allowed + count + Frame.headerSize)
+        let start = self.output.writerIndex
+        self.output.writeFrameHeader(.data, [], stream: self.streams[slot].id, length: count)
+        self.held -= self.streams[slot].queue.held
+        defer { self.held += self.streams[slot].queue.held }
+        do { try self.streams[slot].queue.move(count, to: &self.output) } catch {
+            self.output.moveWriterIndex(to: start)
+            return false
         }
+        self.streams[slot].sendWindow -= count
+        self.sendWindow -= count
+        // A frame of some size is work worth a window update or two; many tiny ones are the client's doing.
+        if count >= 1024 { self.control.give(Self.permitsPerAnswer) }
+        return true
     }
 
     /// The header block that ends the stream; a client that has not ended its side is told that it need not go on.

@@ -4,7 +4,7 @@ internal import NIOCore
 ///
 /// It holds no socket and reads no clock. Whoever drives it
 /// - gives it what was read (``received(_:at:)``) and asks for events until there are none (``next()``);
-/// - answers on streams (``send(_:head:lead:body:trailers:)``, ``reset(_:_:)``);
+/// - answers on streams (``send(_:head:lead:body:source:trailers:)``, ``reset(_:_:)``);
 /// - takes ``output`` whenever the socket can take more, and then calls ``pump()``;
 /// - calls ``tick(_:)`` about once a second;
 /// - closes the connection, once ``output`` is written, when ``isFinished``.
@@ -26,6 +26,8 @@ struct HTTP2Connection {
         case reset(StreamKey, HTTP2ErrorCode)
         /// What waits on a stream that reports its draining has become less.
         case drained(StreamKey)
+        /// What waited on a stream could not be read, and is dropped. The stream is to be ended.
+        case sourceFailed(StreamKey)
     }
 
     /// The part of a header block that has come.
@@ -48,6 +50,8 @@ struct HTTP2Connection {
     let keepalive: GRPCServerConfiguration.Keepalive
     /// What is to be sent.
     var output: ByteBuffer
+    /// No more data is added to so many bytes of it. At most the limits' `outputMark`.
+    var outputMark: Int
     var streams = StreamTable()
     var decoder: HeaderDecoder
 
@@ -69,8 +73,8 @@ struct HTTP2Connection {
     var sendWindow = Frame.defaultWindow
     var peerInitialWindow = Frame.defaultWindow
     var peerMaxFrame = Frame.defaultMaxSize
-    /// Bytes that wait on all streams.
-    var queued = 0
+    /// Bytes of memory for what waits on all streams.
+    var held = 0
     /// Streams with something to send and a window to send it in.
     var ready: [StreamKey] = []
     var readyHead = 0
@@ -91,6 +95,7 @@ struct HTTP2Connection {
     init(configuration: GRPCServerConfiguration, routes: [String: Int], now: NIODeadline) {
         let limits = configuration.limits
         self.limits = limits
+        self.outputMark = limits.outputMark
         self.keepalive = configuration.keepalive
         self.now = now
         (self.startedAt, self.lastReceivedAt) = (now, now)
@@ -245,7 +250,7 @@ struct HTTP2Connection {
     /// - Parameter byUs: Whether the peer may not know yet that it is closed.
     mutating func close(_ slot: Int, byUs: Bool) {
         self.recent.insert(self.streams[slot].id, byUs: byUs)
-        self.queued -= self.streams[slot].queued
+        self.held -= self.streams[slot].queue.held
         self.streams.close(slot)
     }
 

@@ -18,8 +18,6 @@ struct HTTP2Stream {
     var isInReadyQueue = false
     /// Whether its owner is told when less waits on it.
     var reportsDraining = false
-    /// The last buffer of `queue` is shared with nobody and may be added to.
-    var isTailOurs = false
     /// What we may send. Negative when the peer has taken back more than was left.
     var sendWindow = 0
     /// What the peer may send.
@@ -28,10 +26,7 @@ struct HTTP2Stream {
     var uncredited = 0
     /// From the `content-length` field; what is still to come of it.
     var contentLeft: Int?
-    /// Message bytes that wait for a window, oldest first.
-    var queue: [ByteBuffer] = []
-    /// Bytes in `queue`.
-    var queued = 0
+    var queue = SendQueue()
     /// What follows the queue: the header block that ends the stream.
     var trailers: [UInt8]?
 }
@@ -45,7 +40,7 @@ struct StreamTable {
     private var index: [UInt32] = [UInt32](repeating: 0, count: 16)
 
     subscript(_ slot: Int) -> HTTP2Stream {
-        get { self.slots[slot] }
+        _read { yield self.slots[slot] }
         _modify { yield &self.slots[slot] }
     }
 

@@ -1,5 +1,6 @@
 internal import NIOCore
 internal import NIOHPACK
+internal import Platform
 
 /// One call that this process makes to its own server. It stands on an event loop where a client's connection would, and never
 /// leaves it.
@@ -8,8 +9,6 @@ final class InnerCall: LoopConnection {
         case new
         /// A unary call's request is with its handler.
         case answering
-        /// The reply to it comes in parts.
-        case replying
         case streaming
         case over
     }
@@ -18,6 +17,8 @@ final class InnerCall: LoopConnection {
     struct Caller: Sendable {
         /// A message came. For how long it waits is to be told by ``InnerCall/taken(_:)``, on streams alone.
         var message: @Sendable ([UInt8]) -> Void
+        /// A reply that the caller reads itself: the event loop has others to serve.
+        var longReply: @Sendable (any ByteSource) -> Void = { _ in }
         /// The last of all.
         var end: @Sendable (GRPCStatus) -> Void
     }
@@ -40,9 +41,6 @@ final class InnerCall: LoopConnection {
     private var hasToldEnd = false
     /// Bytes that the caller has not taken.
     private var queued = 0
-    /// What has come of a reply in parts.
-    private var reply: [UInt8] = []
-    private var replyLength = 0
 
     /// - Parameter route: The method's number.
     init(_ server: GRPCServer, _ connections: LoopConnections, route: Int, _ request: InnerRequest, _ caller: Caller) {
@@ -133,36 +131,43 @@ final class InnerCall: LoopConnection {
     // MARK: What the handler does
 
     func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
-        if case .message(let stream) = entry.kind { stream.arrived(entry.count) }
+        entry.arrive()
         let bytes = { arena.getBytes(at: entry.start, length: entry.count) ?? [] }
         switch (entry.kind, self.phase) {
         case (.reply, .answering): self.complete(bytes())
-        case (.begin(let length, let factory), .answering):
-            guard let place = self.place else { return }
-            self.phase = .replying
-            self.replyLength = length
-            self.reply.reserveCapacity(length)
-            let call = StreamCall(context: self.context(place), marks: self.limits)
-            (self.stream, self.handler) = (call, factory(call))
-        case (.message, .replying):
-            self.reply += bytes()
-            precondition(self.reply.count <= self.replyLength, "a reply is as long as was said when it began")
-            if self.reply.count == self.replyLength { self.complete(self.reply) } else { self.progressed() }
-        case (.message, .streaming):
+        case (.longReply(let source), .answering):
             self.counter.sends(self.route)
-            self.queued += entry.count
-            self.caller.message(bytes())
-            guard self.queued <= self.limits.streamLimit else {
-                return self.abort(GRPCStatus(.resourceExhausted, "the answers were not taken"), .overrun)
-            }
-            self.progressed()
-        case (.finish(let status), .answering), (.finish(let status), .replying), (.finish(let status), .streaming):
-            self.finish(status)
+            self.caller.longReply(source)
+            self.finish(.ok)
+        case (.message, .streaming): self.tell(bytes())
+        case (.messages(_, _, var source), .streaming): self.tell(&source)
+        case (.finish(let status), .answering), (.finish(let status), .streaming): self.finish(status)
         case (.resume, .streaming) where self.isHeld:
             self.isHeld = false
             self.deliver()
         default: break
         }
+    }
+
+    private func tell(_ source: inout any ByteSource) {
+        guard self.queued + source.left <= self.limits.streamLimit else { return self.overrun() }
+        do {
+            var rest = ByteBuffer(bytes: try source.take(source.left))
+            while let message = try MessageReader.next(&rest, limit: .max) { self.tell(Array(message.readableBytesView)) }
+        } catch {
+            self.finish(.unreadable)
+        }
+    }
+
+    private func tell(_ message: [UInt8]) {
+        self.counter.sends(self.route)
+        self.queued += message.count
+        self.caller.message(message)
+        if self.queued <= self.limits.streamLimit { self.progressed() } else { self.overrun() }
+    }
+
+    private func overrun() {
+        self.abort(GRPCStatus(.resourceExhausted, "the answers were not taken"), .overrun)
     }
 
     private func progressed() {
@@ -187,7 +192,9 @@ final class InnerCall: LoopConnection {
         guard self.phase != .over else { return }
         self.phase = .over
         let handler = self.handler
-        (self.handler, self.stream, self.held, self.reply) = (nil, nil, [], [])
+        self.handler = nil
+        self.stream = nil
+        self.held = []
         if let place = self.place {
             self.counter.ends(self.route, status.code, since: self.began)
             self.connections.remove(place)

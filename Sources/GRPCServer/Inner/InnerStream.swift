@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import Platform
 internal import Synchronization
 
 /// What a call of this process says of itself besides its messages.
@@ -27,7 +28,7 @@ extension GRPCServer {
         await withTaskCancellationHandler {
             await withCheckedContinuation { (ended: CheckedContinuation<Void, Never>) in
                 let caller = InnerCall.Caller(
-                    message: { outcome.reply($0) },
+                    message: { outcome.reply($0) }, longReply: { outcome.reply(from: $0) },
                     end: {
                         outcome.end($0)
                         ended.resume()
@@ -41,7 +42,8 @@ extension GRPCServer {
         }
         let (reply, status) = outcome.all
         if let status, status.code != .ok { throw status }
-        return reply
+        guard var source = outcome.takeSource() else { return reply }
+        do { return try source.take(source.left) } catch { throw .unreadable }
     }
 
     /// Begins a streaming call to a method of this server from within the process.
@@ -65,10 +67,13 @@ extension GRPCServer {
 /// What came of a call: written on its event loop, and read by its caller.
 private final class InnerOutcome: Sendable {
     private let state = Mutex<(reply: [UInt8], status: GRPCStatus?)>(([], nil))
+    private let source = Mutex<(any ByteSource)?>(nil)
 
     var all: (reply: [UInt8], status: GRPCStatus?) { self.state.withLock { $0 } }
 
     func reply(_ message: [UInt8]) { self.state.withLock { $0.reply = message } }
+    func reply(from source: any ByteSource) { self.source.withLock { $0 = source } }
+    func takeSource() -> (any ByteSource)? { self.source.withLock { $0.take() } }
     func end(_ status: GRPCStatus) { self.state.withLock { $0.status = status } }
 }
 

@@ -21,7 +21,7 @@ package struct DetachedConnection {
     package var heldBytes: Int {
         let requests = self.rpc.calls.reduce(0) { $0 + $1.partial.readableBytes }
         let unread = self.rpc.http2.input.readableBytes + (self.rpc.http2.block?.bytes.readableBytes ?? 0)
-        return requests + unread + self.rpc.http2.queued + self.rpc.http2.output.readableBytes
+        return requests + unread + self.rpc.http2.held + self.rpc.http2.output.readableBytes
     }
 
     /// Of those, bytes that could be written.

@@ -31,9 +31,7 @@ struct RPCCall {
     /// The client has ended its side.
     var isRemoteEnded = false
     var hasSentHead = false
-    /// Bytes to come of a reply in parts.
-    var replyLeft = 0
-    /// When the client last took some of it.
+    /// When the client last took some of a reply in parts.
     var takenAt = NIODeadline.distantPast
     var stream: StreamCall?
     var handler: (any StreamHandler)?

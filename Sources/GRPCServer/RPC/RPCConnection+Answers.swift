@@ -1,27 +1,21 @@
 internal import NIOCore
+internal import Platform
 
 extension RPCConnection {
     /// Carries out what a thread put into a batch.
     mutating func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
         let key = StreamKey(slot: entry.call.slot, generation: entry.call.generation)
-        guard let slot = self.slot(key) else {
-            if case .message(let stream) = entry.kind { stream.arrived(entry.count) }
-            return
-        }
+        entry.arrive()
+        guard let slot = self.slot(key) else { return }
         switch entry.kind {
         case .reply:
             guard self.calls[slot].phase == .answering else { return }
             self.reply(slot, key, Self.body(entry, arena))
-        case .begin(let length, let factory):
+        case .longReply(let source):
             guard self.calls[slot].phase == .answering else { return }
-            self.begin(slot, key, length, factory)
-        case .message(let stream):
-            stream.arrived(entry.count)
-            if self.calls[slot].phase == .replying {
-                self.part(slot, key, Self.body(entry, arena))
-            } else {
-                self.message(slot, key, Self.body(entry, arena))
-            }
+            self.reply(slot, key, from: source)
+        case .message: self.message(slot, key, Self.body(entry, arena))
+        case .messages(_, let count, let source): self.messages(slot, key, count: count, from: source)
         case .finish(let status): self.finish(slot, key, status)
         case .resume:
             guard self.calls[slot].isHeld else { return }
@@ -49,27 +43,16 @@ extension RPCConnection {
         self.http2.send(key, head: ResponseBlocks.head, lead: (0, length), body: body, trailers: ResponseBlocks.ok)
     }
 
-    /// The beginning of a unary call's reply in parts.
-    private mutating func begin(_ slot: Int, _ key: StreamKey, _ length: Int, _ factory: StreamHandlerFactory) {
-        guard let prefix = UInt32(exactly: length) else { return self.finish(slot, key, Self.tooLarge(length)) }
-        let call = StreamCall(context: self.context(slot, key), marks: self.limits)
+    /// A unary call's reply in parts. The call ends when the last has gone out.
+    private mutating func reply(_ slot: Int, _ key: StreamKey, from source: any ByteSource) {
+        guard source.left > 0 else { return self.reply(slot, key, ByteBuffer()) }
+        guard let length = UInt32(exactly: source.left) else { return self.finish(slot, key, Self.tooLarge(source.left)) }
         self.calls[slot].phase = .replying
-        self.calls[slot].stream = call
-        self.calls[slot].hasSentHead = true
-        self.calls[slot].replyLeft = length
         self.calls[slot].takenAt = self.http2.now
         self.replyCount += 1
         self.counter.sends(self.calls[slot].route)
         self.http2.reportDraining(key)
-        self.http2.send(key, head: ResponseBlocks.head, lead: (0, prefix), body: ByteBuffer())
-        self.calls[slot].handler = factory(call)
-    }
-
-    private mutating func part(_ slot: Int, _ key: StreamKey, _ bytes: ByteBuffer) {
-        self.calls[slot].replyLeft -= bytes.readableBytes
-        precondition(self.calls[slot].replyLeft >= 0, "a reply is as long as was said when it began")
-        self.http2.send(key, body: bytes)
-        if self.calls[slot].replyLeft == 0 { self.finish(slot, key, .ok) } else { self.progressed(key) }
+        self.http2.send(key, head: self.takeHead(slot), lead: (0, length), body: ByteBuffer(), source: source)
     }
 
     /// Ends the replies in parts whose clients have long taken nothing: what their writers hold is needed.
@@ -89,11 +72,33 @@ extension RPCConnection {
         guard let length = UInt32(exactly: body.readableBytes) else {
             return self.finish(slot, key, Self.tooLarge(body.readableBytes))
         }
-        let head = self.calls[slot].hasSentHead ? nil : ResponseBlocks.head
-        self.calls[slot].hasSentHead = true
-        self.counter.sends(self.calls[slot].route)
-        self.http2.send(key, head: head, lead: (0, length), body: body)
-        guard self.http2.queued(key) <= self.limits.streamLimit else {
+        self.http2.send(key, head: self.takeHead(slot), lead: (0, length), body: body)
+        self.sent(slot, key, messages: 1)
+    }
+
+    private mutating func messages(_ slot: Int, _ key: StreamKey, count: Int, from source: any ByteSource) {
+        guard self.calls[slot].phase == .streaming else { return }
+        // Few bytes are read at once: they take less memory than their source, should they have to wait.
+        if source.left <= 1024 {
+            var source = source
+            var bytes = ByteBuffer()
+            do { try source.move(source.left, to: &bytes) } catch { return self.finish(slot, key, .unreadable) }
+            self.http2.send(key, head: self.takeHead(slot), body: bytes)
+        } else {
+            self.http2.send(key, head: self.takeHead(slot), source: source)
+        }
+        self.sent(slot, key, messages: count)
+    }
+
+    /// The header block that goes before a call's first message; nil after that.
+    private mutating func takeHead(_ slot: Int) -> [UInt8]? {
+        defer { self.calls[slot].hasSentHead = true }
+        return self.calls[slot].hasSentHead ? nil : ResponseBlocks.head
+    }
+
+    private mutating func sent(_ slot: Int, _ key: StreamKey, messages: Int) {
+        self.counter.sends(self.calls[slot].route, count: messages)
+        guard self.http2.held(key) <= self.limits.streamLimit else {
             self.http2.reset(key, .enhanceYourCalm)
             return self.ended(key, .overrun)
         }
@@ -117,9 +122,11 @@ extension RPCConnection {
 
     /// Less waits on a stream than before.
     mutating func progressed(_ key: StreamKey) {
-        guard let slot = self.slot(key), let stream = self.calls[slot].stream else { return }
+        guard let slot = self.slot(key) else { return }
         self.calls[slot].takenAt = self.http2.now
-        if stream.waiting(self.http2.queued(key)) { self.calls[slot].handler?.becameWritable() }
+        let queued = self.http2.queued(key)
+        if self.calls[slot].phase == .replying, queued == 0 { return self.finish(slot, key, .ok) }
+        if self.calls[slot].stream?.waiting(queued) == true { self.calls[slot].handler?.becameWritable() }
     }
 
     /// A call has ended without its handler.
@@ -136,7 +143,10 @@ extension RPCConnection {
     private mutating func forget(_ slot: Int, _ key: StreamKey) {
         self.budget.forget(key)
         self.releaseBudget(slot)
-        if self.calls[slot].phase == .replying { self.replyCount -= 1 }
+        if self.calls[slot].phase == .replying {
+            self.replyCount -= 1
+            self.http2.discardQueue(key)
+        }
         self.calls[slot] = RPCCall()
         self.calls[slot].generation = key.generation
     }
@@ -151,4 +161,9 @@ extension RPCConnection {
             self.resumeMessages(waiting, key)
         }
     }
+}
+
+extension GRPCStatus {
+    /// Of a call whose source failed. Clients try such a call again, elsewhere.
+    static let unreadable = GRPCStatus(.unavailable, "the server cannot read the rest of its answer")
 }

@@ -82,6 +82,8 @@ struct RPCConnection {
             case .drained(let key):
                 self.plainProgressed(key)
                 self.progressed(key)
+            case .sourceFailed(let key):
+                if let slot = self.slot(key) { self.finish(slot, key, .unreadable) }
             }
         }
         if self.http2.failure != nil { self.endAll() }

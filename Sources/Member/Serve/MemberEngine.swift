@@ -23,6 +23,8 @@ struct MemberEngine: ~Copyable {
     private var keepAlives: [StreamID: KeepAliveStream] = [:]
     private var paused: Set<StreamID> = []
     private var waiters = Waiters()
+    /// For one response after the other.
+    private var writer = ProtoWriter()
     private var lastNumber: UInt64 = 0
     /// Peers that have a lease kept alive for a client of theirs.
     var peerKeepAlives: [StreamID: @Sendable (PeerReply) -> Void] = [:]
@@ -130,8 +132,6 @@ struct MemberEngine: ~Copyable {
         case .hashed(let id, let call, let who): events.append(.call(self.waiters.add(.call(id)), .auth(call), who))
         case .passwordChecked(let check, let isRight?): events.append(.passwordChecked(check, isRight: isRight))
         case .passwordChecked(let check, nil): self.respond(check.caller, .failure(.tooManyRequests), &batch)
-        // Its answer finds nobody.
-        case .cancelled: break
         case .watchOpened(let stream, let call):
             self.watches[stream] = call
             // However long it lasts: users may be needed later.
@@ -229,11 +229,12 @@ struct MemberEngine: ~Copyable {
     mutating func respond(_ caller: MemberCore.Caller, _ answer: MemberCore.Answer, _ batch: inout ReplyBatch) {
         switch (self.waiters.remove(caller), answer) {
         case (nil, _): break
-        case (.call(let id), .success(.longRange(let range, let snapshot))): self.read(range, snapshot, for: id)
+        case (.call(let id), .success(.longRange(let range, let snapshot))):
+            if range.isQuickToFind { batch.reply(id, range, from: snapshot) } else { self.read(range, snapshot, for: id) }
         case (.call(let id), .success(let response)):
-            var writer = ProtoWriter()
-            response.encode(into: &writer)
-            batch.reply(id, writer.bytes)
+            response.encode(into: &self.writer)
+            batch.reply(id, self.writer.bytes)
+            self.writer.removeAll()
         case (.call(let id), .failure(let error)): batch.finish(id, GRPCStatus(error))
         case (.closure(let respond), _): respond(answer)
         case (.probe(let number), .success): self.health.completeRead(number, failure: nil)
@@ -246,10 +247,13 @@ struct MemberEngine: ~Copyable {
         return self.lastNumber
     }
 
-    /// Has another thread read many rows: heartbeats do not wait for them.
+    /// Has another thread find many rows: heartbeats do not wait for them.
     private func read(_ range: LongRange, _ snapshot: BoltReadTransaction, for call: CallID) {
-        let (server, reading) = (self.server, self.reading)
-        reading.send { LongAnswer.begin(range, snapshot, to: call, reading) { server.send($0) } }
+        self.reading.send { [server] in
+            var batch = ReplyBatch()
+            batch.reply(call, range, from: snapshot)
+            server.send(batch)
+        }
     }
 
     private func run(_ step: DefragmentationStep) {
@@ -266,17 +270,13 @@ struct MemberEngine: ~Copyable {
     }
 
     private mutating func send(_ messages: [WatchStreams.Message], _ batch: inout ReplyBatch) {
-        var encoder = WatchEncoder()
         for message in messages {
-            guard let call = self.watches[message.stream] else { continue }
-            let (head, events) = encoder.encode(message.response)
-            batch.message(call) { buffer in
-                buffer.writeBytes(head)
-                buffer.writeBytes(events)
+            WatchBytes.forEach(of: message) { stream, bytes in
+                guard let call = self.watches[stream] else { return }
+                batch.messages(call, count: bytes.messageCount, from: bytes)
+                guard !call.canWrite, self.paused.insert(stream).inserted else { return }
+                self.core.withWatches { $0.pause(stream, &$1) }
             }
-            guard !call.canWrite, self.paused.insert(message.stream).inserted else { continue }
-            let stream = message.stream
-            self.core.withWatches { $0.pause(stream, &$1) }
         }
     }
 

@@ -8,7 +8,6 @@ internal import MemberCore
 enum MemberMessage: Sendable {
     /// Who asks is told while requests need a user.
     case call(CallID, ClientRequest, Credentials?)
-    case cancelled(CallID)
     case watchOpened(StreamID, StreamCall)
     case watch(StreamID, WatchRequest)
     case keepAliveOpened(StreamID, StreamCall)

@@ -27,7 +27,7 @@ struct MemberServices: Sendable {
                 if !leader.isUp, call.metadata.requiresLeader { return .failure(GRPCStatus(.noLeader)) }
                 do throws(WireError) {
                     let message = try decode([UInt8](copying: request)[...])
-                    let isTaken = mailbox.send(.call(call.id, message, users.isUp ? Credentials(call) : nil))
+                    let isTaken = mailbox.send(.call(call.id, message, users.isUp ? Credentials(call) : nil), wakes: false)
                     return isTaken ? .deferred : .failure(GRPCStatus(.stopped))
                 } catch {
                     return .failure(.unmarshalling(error))
@@ -53,7 +53,7 @@ struct MemberServices: Sendable {
             // HealthCheckResponse{status: SERVING}
             .message([0x08, 0x01])
         }
-        table.unaryCancelled = { mailbox.send(.cancelled($0)) }
+        table.roundEnded = { mailbox.wake() }
         return table
     }
 }

@@ -12,6 +12,9 @@ final class SnapshotReceiver: Sendable {
         case broken
     }
 
+    /// After so many the file is synced. One sync of it all would hold up every log on the same disk for seconds.
+    private static let syncBytes: Int64 = 8 << 20
+
     private let mailbox = Mailbox<Part>()
 
     /// - Parameters:
@@ -71,6 +74,7 @@ final class SnapshotReceiver: Sendable {
                 case .bytes(let bytes):
                     try file.write(bytes, at: offset)
                     offset += Int64(bytes.count)
+                    if offset % Self.syncBytes < bytes.count { try file.sync() }
                     took(bytes.count)
                 case .broken:
                     try file.close()

@@ -9,8 +9,8 @@ package enum ClientResponse: Sendable {
     case put(PutResponse)
     case deleteRange(DeleteRangeResponse)
     case txn(TxnResponse)
-    /// To be read from the snapshot, on another thread.
-    case longRange(LongRange, BoltReadTransaction)
+    /// To be read from the snapshot, on any thread.
+    indirect case longRange(LongRange, BoltReadTransaction)
     case other(any WireMessage)
 
     /// Appends the message.
@@ -27,6 +27,14 @@ package enum ClientResponse: Sendable {
 }
 
 extension Result<ClientResponse, StoreError> {
+    /// With a long range read as its client would get it: for those who run a core without a server.
+    package var decoded: Self {
+        guard case .success(.longRange(let range, let snapshot)) = self else { return self }
+        do { return .success(.range(try range.response(from: snapshot))) } catch {
+            return .failure(error as? StoreError ?? StoreError(code: 13, message: "\(error)"))
+        }
+    }
+
     /// What a client is told of an entry that was applied.
     init(_ applied: Store.ApplyResult) {
         switch applied {

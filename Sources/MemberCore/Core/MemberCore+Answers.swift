@@ -24,8 +24,9 @@ extension MemberCore {
                 self.counts.ranges += 1
                 switch try self.store.range(range, committed: self.files.committedRevision) {
                 case .response(let response): return .success(.range(self.withTerm(response)))
-                case .long(let range):
-                    return .success(.longRange(range.withTerm(self.raft.term), try self.files.backend.snapshot()))
+                case .long(var range):
+                    range.header.raftTerm = self.raft.term
+                    return .success(.longRange(range, try self.files.backend.snapshot()))
                 }
             case .txn(let txn):
                 var response = try self.store.readTxn(txn)

@@ -43,7 +43,9 @@ extension MemberCore {
         case .contact(let id, let isThere):
             if isThere { self.contacts.begin(id, at: self.uptime) } else { self.contacts.end(id) }
         case .resign(let caller): self.resign(caller)
-        case .snapshotSent(let id, let succeeded): self.raft.reportSnapshot(id, succeeded: succeeded)
+        case .snapshotSent(let id, let succeeded):
+            if !succeeded { self.catchingUp.end(id) }
+            self.raft.reportSnapshot(id, succeeded: succeeded)
         case .versions(let versions): self.agreeOnVersion(versions)
         case .defragmented(let result): self.continueDefragmentation(result.map { $0 })
         }
@@ -164,12 +166,13 @@ extension MemberCore {
         if let error = self.overQuota(operation) ?? self.invalid(operation) { return self.respond(caller, .failure(error)) }
         let id = self.proposals.add(caller, kind, until: self.uptime + self.requestTimeout)
         header.id = id
-        let data = InternalRaftRequest(operation: operation, header: header).encoded()
+        InternalRaftRequest(operation: operation, header: header).encode(into: &self.writer)
+        let data = self.writer.take()
         guard data.count <= self.configuration.maximumRequestBytes else {
             _ = self.proposals.remove(id)
             return self.respond(caller, .failure(.requestTooLarge))
         }
-        self.batch.append(data.trimmed)
+        self.batch.append(data)
     }
 
     /// Proposes what nobody waits for.
@@ -290,17 +293,6 @@ extension EntryContent {
 extension PutRequest {
     /// What etcd reckons a put to add to a database.
     fileprivate var cost: Int { self.key.count + self.value.count + 256 }
-}
-
-extension [UInt8] {
-    /// What stays in the log for long gives up the room that it was written in, where that is much.
-    fileprivate var trimmed: [UInt8] {
-        guard self.capacity - self.count > 4096 else { return self }
-        var exact: [UInt8] = []
-        exact.reserveCapacity(self.count)
-        exact.append(contentsOf: self)
-        return exact
-    }
 }
 
 extension TxnRequest {

@@ -82,6 +82,7 @@ package struct MemberCore: ~Copyable {
     private(set) var files: MemberFiles
     var proposals: Proposals
     var reads: Reads
+    var catchingUp = CatchingUp()
     var contacts = PeerContacts()
     /// The oldest first.
     var moves: [LeaderMove] = []
@@ -101,6 +102,8 @@ package struct MemberCore: ~Copyable {
     /// The data of entries to be proposed in this turn: those that clients wait for, and this member's own.
     var batch: [[UInt8]] = []
     var ownBatch: [[UInt8]] = []
+    /// For the data of one entry after the other.
+    var writer = ProtoWriter()
     var postponed = PostponedProposals()
     /// Set from when the leader was lost until there is one.
     var succession: Succession?
@@ -289,6 +292,7 @@ package struct MemberCore: ~Copyable {
             let metadata = RaftSnapshotMetadata(
                 confState: self.store.confState, index: self.store.appliedIndex, term: self.store.appliedTerm)
             message.snapshot = RaftSnapshot(data: self.store.v2Membership().json(), metadata: metadata)
+            self.catchingUp.begin(message.to, at: metadata.index)
             do throws(StoreError) {
                 self.effects.snapshots.append(SnapshotTransfer(message: message, database: try self.snapshot()))
             } catch {
@@ -389,6 +393,7 @@ package struct MemberCore: ~Copyable {
         }
         if self.files.wantsSnapshot(self.store.appliedIndex, self.configuration) {
             try self.files.snapshot(self.store, self.storage, self.configuration)
+            self.catchingUp.compact(self.storage, through: self.files.lastSnapshot, self.raft.status, self.configuration)
         } else {
             try self.files.commitIfDue(self.store, uptime: self.uptime)
         }

@@ -132,8 +132,6 @@ final class MemberFiles {
             if configuration.maximumLogs > 0 { try self.log.purge(before: index, keeping: configuration.maximumLogs) }
         }
         (self.lastSnapshot, self.bytesSinceSnapshot) = (index, 0)
-        storage.compact(
-            through: index, keeping: configuration.snapshotCatchUpEntries, bytes: configuration.snapshotCatchUpBytes)
     }
 
     /// Whether the database that belongs to a leader's state has come. Where the disk does not say, it has not.

@@ -15,20 +15,29 @@ package struct StreamID: Hashable, Comparable, Sendable {
 /// A stream whose client does not keep up is paused: its watches cost nothing meanwhile, and read what they missed from
 /// history later. Behaviour as in etcd's `Watch` service, see its `rpc.proto`.
 package struct WatchStreams {
-    /// What to send, and on which stream.
-    package struct Message: Sendable {
+    /// A watch as its client knows it.
+    package struct Receiver: Sendable {
         package var stream: StreamID
-        package var response: WatchResponse
+        package var watchID: Int64
     }
 
-    private struct Watch {
-        let stream: StreamID
-        /// As the client knows it.
-        let id: Int64
-        let fragments: Bool
-        let progressNotify: Bool
-        /// Whether nothing was sent since progress was last told.
-        var isQuiet = true
+    /// What to send, and to whom: each receiver is told the same, under its own id.
+    package struct Message: Sendable {
+        /// One response, whole or in fragments; their `watchID` does not count. A receiver is sent all of them before the next
+        /// is sent any: etcd's client puts together one response at a time.
+        package var fragments: [WatchResponse]
+        package var receivers: [Receiver]
+
+        /// What each receiver is told.
+        package var responses: [(stream: StreamID, response: WatchResponse)] {
+            self.receivers.flatMap { receiver in
+                self.fragments.map { fragment in
+                    var response = fragment
+                    response.watchID = receiver.watchID
+                    return (receiver.stream, response)
+                }
+            }
+        }
     }
 
     private struct Stream {
@@ -43,8 +52,7 @@ package struct WatchStreams {
 
     /// Looked up, and iterated in order only.
     private var streams: [StreamID: Stream] = [:]
-    /// By the store's id. Looked up, and iterated in order only.
-    private var watches: [Int64: Watch] = [:]
+    private var watches = WatchTable()
     /// Streams that wait for their progress, in the order in which they asked.
     private var asking: [StreamID] = []
     private var nextProgress: Duration?
@@ -65,7 +73,7 @@ package struct WatchStreams {
     mutating func close(_ stream: StreamID, _ store: inout Store) {
         guard let closed = self.streams.removeValue(forKey: stream) else { return }
         for id in closed.watches.values.sorted() {
-            self.watches[id] = nil
+            self.watches.remove(id)
             _ = store.cancelWatch(id)
         }
     }
@@ -92,33 +100,36 @@ package struct WatchStreams {
     }
 
     private mutating func create(_ request: WatchCreateRequest, _ stream: StreamID, _ store: inout Store) -> WatchResponse {
-        guard var opened = self.streams[stream] else { preconditionFailure("stream \(stream.raw) is not open") }
+        // In place: a copy of the stream would copy its watches, for each that is added.
+        guard let index = self.streams.index(forKey: stream) else { preconditionFailure("stream \(stream.raw) is not open") }
         var id = request.watchID
         if id == 0 {
-            while opened.watches[opened.nextID] != nil { opened.nextID += 1 }
-            id = opened.nextID
-            opened.nextID += 1
-        } else if opened.watches[id] != nil {
+            id = self.streams.values[index].nextID
+            while self.streams.values[index].watches[id] != nil { id += 1 }
+        } else if self.streams.values[index].watches[id] != nil {
             return WatchResponse(
                 header: store.header, watchID: -1, created: true, canceled: true,
                 cancelReason: "mvcc: duplicate watch ID provided on the WatchStream")
         }
         var wanted = request
-        wanted.watchID = 0
+        let receiver = Receiver(stream: stream, watchID: id)
+        wanted.watchID = self.watches.insert(
+            WatchTable.Watch(receiver: receiver, fragments: request.fragment, progressNotify: request.progressNotify))
         var response = store.createWatch(wanted)
-        guard !response.canceled else { return response }
-        opened.watches[id] = response.watchID
-        self.streams[stream] = opened
-        self.watches[response.watchID] = Watch(
-            stream: stream, id: id, fragments: request.fragment, progressNotify: request.progressNotify)
-        if opened.isPaused { store.pauseWatch(response.watchID) }
+        guard !response.canceled else {
+            self.watches.remove(wanted.watchID)
+            return response
+        }
+        if request.watchID == 0 { self.streams.values[index].nextID = id + 1 }
+        self.streams.values[index].watches[id] = wanted.watchID
+        if self.streams.values[index].isPaused { store.pauseWatch(wanted.watchID) }
         response.watchID = id
         return response
     }
 
     private mutating func cancel(_ id: Int64, _ stream: StreamID, _ store: inout Store) -> [Message] {
         guard let name = self.streams[stream]?.watches.removeValue(forKey: id) else { return [] }
-        self.watches[name] = nil
+        self.watches.remove(name)
         guard var response = store.cancelWatch(name) else { return [] }
         response.watchID = id
         return [Message(stream: stream, response: response)]
@@ -129,22 +140,20 @@ package struct WatchStreams {
     /// Takes what the store has to tell. To be called again while the store has more.
     mutating func collect(_ store: inout Store) throws(StoreError) -> [Message] {
         var messages: [Message] = []
-        for var response in try store.nextWatchResponses() {
-            guard let index = self.watches.index(forKey: response.watchID) else { continue }
-            let watch = self.watches.values[index]
-            if watch.isQuiet { self.watches.values[index].isQuiet = false }
-            if response.canceled {
-                self.watches[response.watchID] = nil
-                self.streams[watch.stream]?.watches[watch.id] = nil
+        for shared in try store.nextSharedWatchResponses() {
+            var whole: [Receiver] = []
+            var fragmented: [Receiver] = []
+            whole.reserveCapacity(shared.watchIDs.count)
+            for name in shared.watchIDs {
+                guard let watch = self.watches.setQuiet(name, false) else { continue }
+                if watch.fragments { fragmented.append(watch.receiver) } else { whole.append(watch.receiver) }
+                guard shared.response.canceled else { continue }
+                self.watches.remove(name)
+                self.streams[watch.receiver.stream]?.watches[watch.receiver.watchID] = nil
             }
-            response.watchID = watch.id
-            guard watch.fragments else {
-                messages.append(Message(stream: watch.stream, response: response))
-                continue
-            }
-            for part in response.fragments(of: self.fragmentBytes) {
-                messages.append(Message(stream: watch.stream, response: part))
-            }
+            if !whole.isEmpty { messages.append(Message(fragments: [shared.response], receivers: whole)) }
+            guard !fragmented.isEmpty else { continue }
+            messages.append(Message(fragments: shared.response.fragments(of: self.fragmentBytes), receivers: fragmented))
         }
         return messages + self.respondToProgressRequests(store)
     }
@@ -175,13 +184,11 @@ package struct WatchStreams {
         guard uptime >= due else { return [] }
         self.nextProgress = uptime + self.progressInterval
         var messages: [Message] = []
-        for name in self.watches.keys.sorted() {
-            guard let watch = self.watches[name], watch.progressNotify else { continue }
-            if watch.isQuiet, var response = store.watchProgress(name) {
-                response.watchID = watch.id
-                messages.append(Message(stream: watch.stream, response: response))
-            }
-            self.watches[name]?.isQuiet = true
+        for name in self.watches.ids {
+            guard let watch = self.watches.setQuiet(name, true), watch.progressNotify, watch.isQuiet,
+                let response = store.watchProgress(name)
+            else { continue }
+            messages.append(Message(fragments: [response], receivers: [watch.receiver]))
         }
         return messages
     }
@@ -197,7 +204,15 @@ package struct WatchStreams {
     mutating func resume(_ stream: StreamID, _ store: inout Store) {
         guard let opened = self.streams[stream], opened.isPaused else { return }
         self.streams[stream]?.isPaused = false
-        for name in opened.watches.values.sorted() { store.resumeWatch(name) }
+        // The store puts them in order.
+        store.resumeWatches(Array(opened.watches.values))
+    }
+}
+
+extension WatchStreams.Message {
+    /// For the one watch that the response names.
+    init(stream: StreamID, response: WatchResponse) {
+        self.init(fragments: [response], receivers: [WatchStreams.Receiver(stream: stream, watchID: response.watchID)])
     }
 }
 

@@ -21,7 +21,7 @@ struct SimulatedCluster {
     private(set) var leaders: [Term: UInt64] = [:]
     /// What was answered to clients in this step.
     var answers: [(member: Int, call: Int, answer: MemberCore.Answer)] = []
-    var watchMessages: [(member: Int, message: WatchStreams.Message)] = []
+    var watchMessages: [(member: Int, message: (stream: StreamID, response: WatchResponse))] = []
     var keepAlives: [(member: Int, stream: StreamID, answer: Result<LeaseKeepAliveResponse, StoreError>)] = []
     private var nextListening = Duration.zero
     /// When leaders are told next which releases the others are of; nil for never.
@@ -250,12 +250,13 @@ struct SimulatedCluster {
             self.checkDurability(of: member)
         }
         for (call, answer) in effects.answers {
+            let answer = answer.decoded
             self.answers.append((member.number, call, answer))
             self.trace.note(3, UInt64(call), answer.traceWord)
         }
         for (stream, answer) in effects.keepAlives { self.keepAlives.append((member.number, stream, answer)) }
         for forward in effects.forwards { self.pass(forward, of: member) }
-        for message in effects.watches { self.watchMessages.append((member.number, message)) }
+        for message in effects.watches.flatMap(\.responses) { self.watchMessages.append((member.number, message)) }
         for transfer in effects.snapshots {
             guard let bytes = try? transfer.readAll(), let to = self.place(of: transfer.message.to) else { continue }
             if !self.network.send(transfer.message, from: member.number, to: to, at: self.now, database: bytes) {
