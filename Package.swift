@@ -298,6 +298,19 @@ let network: [Target] = [
         ], exclude: ["Stored"]),
 ]
 
+/// Measurements. They need LMDB, so they are built only where asked for: by `scripts/benchmark`, and by the gate.
+let benchmarks: [Target] = [
+    .systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]),
+    .executableTarget(
+        name: "Benchmarks",
+        dependencies: [
+            "CLMDB", "Platform", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Bolt", "Store", "EmbeddedStore",
+            "Operator", "Simulation",
+        ],
+        path: "Benchmarks/Sources/Benchmarks", swiftSettings: settings),
+]
+let hasBenchmarks = Context.environment["QUORATE_BENCHMARKS"] != nil
+
 /// What `core` needs.
 let coreLibraries: [Package.Dependency] = [
     .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
@@ -329,5 +342,5 @@ let package = Package(
     name: "quorate",
     products: isCore ? [] : products,
     dependencies: coreLibraries + (isCore ? [] : networkLibraries),
-    targets: core + (isCore ? [] : network)
+    targets: core + (isCore ? [] : network + (hasBenchmarks ? benchmarks : []))
 )

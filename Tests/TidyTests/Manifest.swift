@@ -15,8 +15,8 @@ struct Manifest {
                 let end = Self.closing(of: start + call.count - 1, in: characters)
                 let arguments = Self.withoutComments(String(characters[(start + call.count)..<end]))
                 let strings = Self.strings(in: arguments)
-                // The functions' own declarations, and what tests share, are no rooms.
-                guard let name = strings.first, !arguments.hasPrefix("_ "), !arguments.contains("path: \"Tests/") else {
+                // The functions' own declarations, and what stands outside `Sources`, are no rooms.
+                guard let name = strings.first, !arguments.hasPrefix("_ "), !arguments.contains("path: \"") else {
                     continue
                 }
                 var names = Set(strings.dropFirst())

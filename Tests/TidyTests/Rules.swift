@@ -37,7 +37,7 @@ enum Rules {
         }
     }
 
-    /// Foundation is left out; its Essentials are for rooms that need them. Benchmarks are a package of their own.
+    /// Foundation is left out; its Essentials are for rooms that need them. Benchmarks are no part of the program.
     static func foundation(_ file: SourceFile) -> [Complaint] {
         guard file.isSwift, file.components.first != "Benchmarks" else { return [] }
         return Self.imports(file).compactMap { found in

@@ -88,7 +88,7 @@ enum ArchiveBenchmark: Benchmark {
         let endpoints = members.compactMap { $0["endpoint"] as? String }
         let connector = GRPCConnector()
         defer { Task { await connector.close() } }
-        let load = Load(connector.connect(to: endpoints, timeout: .seconds(5)), rate: Self.rate)
+        let load = SteadyLoad(connector.connect(to: endpoints, timeout: .seconds(5)), rate: Self.rate)
         let writing = Task { await load.run() }
         defer { writing.cancel() }
         // What a beginning costs is not counted.
@@ -124,7 +124,7 @@ enum ArchiveBenchmark: Benchmark {
 }
 
 /// Puts at a steady rate.
-private actor Load {
+private actor SteadyLoad {
     private let connection: any EtcdConnection
     private let rate: Int
     private(set) var count = 0

@@ -1,3 +1,4 @@
+internal import CoreFoundation
 internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
@@ -10,15 +11,15 @@ final class EtcdServer {
         case etcd, quorate
     }
 
+    let engine: Engine
     private let directory: String
     private let program: String
-    /// A member's, without those for its log.
-    private let arguments: [[String]]
+    private let options: [String]
     private var processes: [Process] = []
     private let connector = GRPCConnector()
     let connection: any EtcdConnection
     /// Where clients find each member.
-    private let ports: [Int]
+    private var ports: [Int]
     /// The port of the member that led when the cluster was up: the load goes there.
     private(set) var port: Int
     /// Whether the load goes over TLS. Everything else goes in clear text.
@@ -38,18 +39,10 @@ final class EtcdServer {
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         let base = Int.random(in: 10_000...14_900) * 2
         self.ports = (0..<members).map { base + $0 * 2 }
-        let cluster = self.ports.enumerated().map { "m\($0.offset)=http://127.0.0.1:\($0.element + 1)" }
-        self.arguments = self.ports.enumerated().map { number, port in
-            let (client, peer) = ("http://127.0.0.1:\(port)", "http://127.0.0.1:\(port + 1)")
-            let secure = isSecure ? ",https://127.0.0.1:\(port + Self.secureOffset)" : ""
-            return (engine == .etcd ? [] : ["member"]) + (isSecure ? ["--auto-tls"] : []) + [
-                "--name=m\(number)", "--data-dir=\(directory)/data\(number == 0 ? "" : String(number))",
-                "--listen-client-urls=\(client)\(secure)", "--advertise-client-urls=\(client)", "--listen-peer-urls=\(peer)",
-                "--initial-advertise-peer-urls=\(peer)", "--initial-cluster=\(cluster.joined(separator: ","))",
-                "--log-level=error",
-            ] + options
-        }
-        (self.directory, self.isSecure) = (directory, isSecure)
+        self.engine = engine
+        self.options = options
+        self.directory = directory
+        self.isSecure = isSecure
         self.program = try engine == .etcd ? settings.etcd + "/etcd" : settings.quorate()
         self.connection = self.connector.connect(to: self.ports.map { "http://127.0.0.1:\($0)" }, timeout: .seconds(5))
         self.port = self.ports[0]
@@ -57,21 +50,66 @@ final class EtcdServer {
         if members > 1 { self.port = try await self.leaderPort() }
     }
 
+    /// A benchmark that fails leaves no member running.
+    deinit {
+        self.end()
+    }
+
+    /// Ours and etcd's, beside each other on one disk.
+    static func both(_ settings: Settings, members: Int = 1, isSecure: Bool = false) async throws -> [EtcdServer] {
+        var servers: [EtcdServer] = []
+        for engine in Engine.allCases {
+            let quota = "--quota-backend-bytes=\(8 << 30)"
+            servers.append(
+                try await EtcdServer(settings, engine: engine, members: members, isSecure: isSecure, options: [quota]))
+        }
+        return servers
+    }
+
+    private func launch(_ number: Int, state: String) throws {
+        let port = self.ports[number]
+        let cluster = self.ports.enumerated().map { "m\($0.offset)=http://127.0.0.1:\($0.element + 1)" }
+        let (client, peer) = ("http://127.0.0.1:\(port)", "http://127.0.0.1:\(port + 1)")
+        let secure = self.isSecure ? ",https://127.0.0.1:\(port + Self.secureOffset)" : ""
+        var arguments = (self.engine == .etcd ? [] : ["member"]) + (self.isSecure ? ["--auto-tls"] : [])
+        arguments += [
+            "--name=m\(number)", "--data-dir=\(self.directory)/data\(number == 0 ? "" : String(number))",
+            "--listen-client-urls=\(client)\(secure)", "--advertise-client-urls=\(client)", "--listen-peer-urls=\(peer)",
+            "--initial-advertise-peer-urls=\(peer)", "--initial-cluster=\(cluster.joined(separator: ","))",
+            "--initial-cluster-state=\(state)", "--log-level=error",
+        ]
+        let process = Process()
+        process.executableURL = URL(fileURLWithPath: self.program)
+        process.arguments = arguments + self.options
+        let path = "\(self.directory)/log\(number)"
+        _ = FileManager.default.createFile(atPath: path, contents: nil)
+        let log = FileHandle(forWritingAtPath: path)
+        process.standardOutput = log
+        process.standardError = log
+        try process.run()
+        self.processes.append(process)
+    }
+
+    /// Adds a learner, and waits until it serves all that the cluster had before.
+    func addLearner() async throws {
+        let (port, revision) = (self.ports[0] + 2 * self.ports.count, try await self.revision())
+        _ = try await self.connection.memberAdd(MemberAddRequest(peerURLs: ["http://127.0.0.1:\(port + 1)"], isLearner: true))
+        self.ports.append(port)
+        try self.launch(self.ports.count - 1, state: "existing")
+        let request = RangeRequest(key: [0], revision: revision, serializable: true).encoded()
+        let start = ContinuousClock.now
+        while (try? RawConnection(port: port, method: "KV/Range").call(request)) == nil {
+            guard self.processes.allSatisfy(\.isRunning), ContinuousClock.now - start < .seconds(300) else {
+                throw Failure("\(self.program) did not join; see the logs in \(self.directory)")
+            }
+            try await Task.sleep(for: .milliseconds(20))
+        }
+    }
+
     /// Starts every member on the data that it has, and waits until the cluster answers.
     func start() async throws {
         self.processes = []
-        for (number, arguments) in self.arguments.enumerated() {
-            let process = Process()
-            process.executableURL = URL(fileURLWithPath: self.program)
-            process.arguments = arguments
-            let path = "\(self.directory)/log\(number)"
-            _ = FileManager.default.createFile(atPath: path, contents: nil)
-            let log = FileHandle(forWritingAtPath: path)
-            process.standardOutput = log
-            process.standardError = log
-            try process.run()
-            self.processes.append(process)
-        }
+        for number in self.ports.indices { try self.launch(number, state: "new") }
         let start = ContinuousClock.now
         while (try? await self.revision()) == nil {
             guard self.processes.allSatisfy(\.isRunning), ContinuousClock.now - start < .seconds(60) else {
@@ -92,12 +130,14 @@ final class EtcdServer {
 
     /// Ends the members, who keep their data.
     func end() {
-        for process in self.processes { process.terminate() }
+        for process in self.processes where process.isRunning { process.terminate() }
         for process in self.processes { process.waitUntilExit() }
     }
 
     func stop(keepingData: Bool = false) async {
         await self.connector.close()
+        // etcd would wait for its watch streams.
+        for process in self.processes where !keepingData && process.isRunning { kill(process.processIdentifier, SIGKILL) }
         self.end()
         if !keepingData { self.removeData() }
     }
@@ -106,7 +146,11 @@ final class EtcdServer {
         try? FileManager.default.removeItem(atPath: self.directory)
     }
 
-    /// Puts `keys` keys of their own, with values of `value` bytes that no two rows share.
+    /// The keys of ``fill(keys:value:)`` are in the order of their numbers.
+    static func key(_ number: Int) -> [UInt8] { Array("/registry/things/\(10_000_000 + number)".utf8) }
+
+    /// Puts `keys` keys of their own, with values of `value` bytes that no two rows share. Neighbours are not written one after
+    /// the other, and so do not lie side by side, as in a database that has been in use.
     func fill(keys: Int, value: Int) async throws {
         let (batch, connection) = (100, self.connection)
         var next = stride(from: 0, to: keys, by: batch).makeIterator()
@@ -115,7 +159,7 @@ final class EtcdServer {
                 guard let first = next.next() else { return false }
                 group.addTask {
                     let puts = (first..<min(keys, first + batch)).map { index in
-                        RequestOp.put(PutRequest(key: Array("/registry/things/\(index)".utf8), value: filler(index, value)))
+                        RequestOp.put(PutRequest(key: Self.key(index * 7_368_787 % keys), value: filler(index, value)))
                     }
                     _ = try await connection.txn(TxnRequest(success: puts))
                 }
@@ -141,11 +185,27 @@ final class EtcdServer {
     }
 
     /// Sends one request over and over; see ``H2Load/run(_:body:server:connections:streams:seconds:log:)``.
-    func load(_ method: String, body: String, connections: Int, streams: Int, seconds: Double) throws -> H2Load {
+    func load(_ method: String, body: String, connections: Int, streams: Int, seconds: Double) throws -> Load {
         let server = self.isSecure ? "https://127.0.0.1:\(self.port + Self.secureOffset)" : "http://127.0.0.1:\(self.port)"
         return try H2Load.run(
             method, body: body, server: server, connections: connections, streams: streams, seconds: seconds,
             log: self.directory + "/h2load.log")
+    }
+
+    func load(_ method: String, _ request: some WireMessage, connections: Int, streams: Int, seconds: Double) throws -> Load {
+        let body = self.directory + "/request.bin"
+        try Data(gRPCFrame(request.encoded())).write(to: URL(fileURLWithPath: body))
+        return try self.load(method, body: body, connections: connections, streams: streams, seconds: seconds)
+    }
+
+    /// Puts 256 bytes over and over.
+    func putLoad(connections: Int, streams: Int, seconds: Double) async throws -> Load {
+        let revision = try await self.revision()
+        let load = try self.load("KV/Put", PutRequest.small, connections: connections, streams: streams, seconds: seconds)
+        // A refusal is an answer with status 200 too: only what was written counts.
+        let written = try await self.revision() - revision
+        guard written >= load.latencies.count else { throw Failure("\(load.latencies.count) answers, \(written) puts") }
+        return load
     }
 
     /// Puts per second, as the server itself counted them.
@@ -159,11 +219,33 @@ final class EtcdServer {
     /// User and system time of all members since their start, in seconds.
     var cpuSeconds: Double {
         self.processes.map { process in
-            let stat = (try? String(contentsOfFile: "/proc/\(process.processIdentifier)/stat", encoding: .utf8)) ?? ""
-            let fields = stat.split(separator: ")").last?.split(separator: " ") ?? []
-            guard fields.count > 12 else { return 0 }
-            return ((Double(fields[11]) ?? 0) + (Double(fields[12]) ?? 0)) / Double(sysconf(Int32(_SC_CLK_TCK)))
+            var (clock, time) = (clockid_t(), timespec())
+            guard unsafe clock_getcpuclockid(process.processIdentifier, &clock) == 0 else { return 0 }
+            unsafe clock_gettime(clock, &time)
+            return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
         }.reduce(0, +)
+    }
+
+    /// The same of the first member's threads that have this name.
+    func cpuSeconds(ofThreads name: String) -> Double {
+        let tasks = "/proc/\(self.processes[0].processIdentifier)/task"
+        func read(_ path: String) -> String { (try? String(contentsOfFile: "\(tasks)/\(path)", encoding: .utf8)) ?? "" }
+        let named = ((try? FileManager.default.contentsOfDirectory(atPath: tasks)) ?? []).filter {
+            read("\($0)/comm") == name + "\n"
+        }
+        return named.compactMap { Double(read("\($0)/schedstat").prefix { $0 != " " }) }.reduce(0, +) / 1e9
+    }
+
+    /// Has ``peakMegabytes`` count from now.
+    func forgetPeak() {
+        for process in self.processes {
+            try? FileHandle(forWritingAtPath: "/proc/\(process.processIdentifier)/clear_refs")?.write(
+                contentsOf: Data("5".utf8))
+        }
+    }
+
+    var peakMegabytes: Double {
+        self.processes.map { Benchmarks.residentMegabytes(of: "\($0.processIdentifier)", field: "VmHWM") }.reduce(0, +)
     }
 
     /// The resident memory of all members now, in megabytes.

@@ -1,91 +1,101 @@
-internal import EtcdAPI
 internal import EtcdWire
 internal import Foundation
 
-/// One key that ten thousand watch, on one member.
+/// Changes that many watch, on one member.
 enum FanoutBenchmark: Benchmark {
     static let name = "fanout"
 
-    private static let key = Array("/registry/benchmarks/default/watched".utf8)
-    private static let connections = 10
-    private static let watches = 10_000
-    /// Puts in flight.
-    private static let writers = 4
-
-    private struct Figure {
-        var rates: [Double] = []
-        /// CPU seconds an event.
-        var costs: [Double] = []
-        var megabytes = 0.0
-
-        var cells: [String] {
-            [self.rates.median.formatted(0), (self.costs.median * 1e6).formatted(2), self.megabytes.formatted(0)]
-        }
-    }
-
     static func run(_ settings: Settings) async throws -> Table {
-        try FileManager.default.createDirectory(atPath: settings.directory, withIntermediateDirectories: true)
-        var (ours, theirs) = (Figure(), Figure())
-        for _ in 0..<settings.rounds {
-            try await self.measure(settings, .quorate, into: &ours)
-            try await self.measure(settings, .etcd, into: &theirs)
+        var table = Table(title: "Events, one member; watches as connections x streams x watches", columns: Comparison.columns)
+        for fanout in [
+            Fanout(watches: 100, changes: 500), Fanout(watches: 1000, changes: 100),
+            Fanout(connections: 100, streams: 100, watches: 1, changes: 40), Fanout(watches: 1000, changes: 1000, pace: .burst),
+            Fanout(watches: 100, changes: Int(100 * settings.seconds), pace: .prefixes),
+        ] {
+            table.rows.append(try await fanout.row(settings))
         }
-        var table = Table(
-            title: "One key, \(self.watches) watches, 256-byte values, one member",
-            columns: ["", "events/s", "CPU us", "MB"])
-        table.rows = [["quorate"] + ours.cells, ["etcd 3.5"] + theirs.cells]
-        let ratio = ours.rates.median / theirs.rates.median
-        table.rows.append([
-            "ratio", ratio.formatted(1) + "x", (ours.costs.median / theirs.costs.median).formatted(2) + "x",
-            (ours.megabytes / theirs.megabytes).formatted(2) + "x",
-        ])
-        table.notes = [
-            "\(self.connections) connections with one stream each; \(self.writers) puts in flight for \(settings.seconds) s,",
-            "then until all is told. CPU: of the member, an event. Medians of \(settings.rounds) rounds in turns.",
-            "MB: the most resident memory after a round.",
-        ]
+        table.notes = ["p99: from a put until its last watch is told; of a burst, of its puts."] + Comparison.notes(settings)
         return table
     }
+}
 
-    private static func measure(_ settings: Settings, _ engine: EtcdServer.Engine, into figure: inout Figure) async throws {
-        let server = try await EtcdServer(settings, engine: engine)
-        let readers = try (0..<self.connections).map { _ in
-            try WatchReader(port: server.port, watches: self.watches / self.connections, of: self.key)
-        }
-        try await self.wait(readers) { readers.reduce(0) { $0 + $1.created } >= self.watches }
-        let (start, before) = (ContinuousClock.now, server.cpuSeconds)
-        let end = start + .seconds(settings.seconds)
-        let (connection, request) = (server.connection, PutRequest(key: self.key, value: [UInt8](repeating: 0x76, count: 256)))
-        let puts = try await withThrowingTaskGroup(of: Int.self) { group in
-            for _ in 0..<self.writers {
-                group.addTask {
-                    var count = 0
-                    while ContinuousClock.now < end {
-                        _ = try await connection.put(request)
-                        count += 1
-                    }
-                    return count
-                }
-            }
-            return try await group.reduce(0, +)
-        }
-        let expected = puts * self.watches
-        try await self.wait(readers) { readers.reduce(0) { $0 + $1.events } >= expected }
-        figure.rates.append(Double(expected) / (ContinuousClock.now - start).seconds)
-        figure.costs.append((server.cpuSeconds - before) / Double(expected))
-        figure.megabytes = max(figure.megabytes, server.residentMegabytes)
-        for reader in readers { reader.end() }
-        await server.stop()
+/// Watches, and the changes that they are told of.
+struct Fanout {
+    enum Pace: String {
+        /// All watch one key, which changes again when all were told.
+        case oneByOne = "one change"
+        /// All watch one key, which four clients change as fast as they can.
+        case burst = "a burst"
+        /// Each watches a prefix of its own, and one of those changes every 10 ms.
+        case prefixes = "100/s on prefixes"
     }
 
-    /// Until it is so; there may be much still to be told.
-    private static func wait(_ readers: [WatchReader], until isSo: () -> Bool) async throws {
-        let start = ContinuousClock.now
-        while !isSo() {
-            guard readers.allSatisfy(\.isOpen), ContinuousClock.now - start < .seconds(300) else {
-                throw Failure("the watches were not told all")
+    var connections = 10
+    /// Of a connection.
+    var streams = 1
+    /// Of a stream.
+    var watches: Int
+    var changes: Int
+    var value = 256
+    var pace = Pace.oneByOne
+
+    private var total: Int { self.connections * self.streams * self.watches }
+    private var eventsOfChange: Int { self.pace == .prefixes ? 1 : self.total }
+
+    func row(_ settings: Settings) async throws -> [String] {
+        let servers = try await EtcdServer.both(settings)
+        let readers = try servers.map { try self.watch($0) }
+        var comparison = Comparison()
+        for _ in 0..<settings.rounds {
+            for (server, reader) in zip(servers, readers) {
+                let events = self.changes * self.eventsOfChange
+                try await comparison.measure(server, count: events) {
+                    let start = ContinuousClock.now
+                    let latencies = try self.change(server, reader)
+                    return Load(rate: Double(events) / (ContinuousClock.now - start).seconds, latencies: latencies)
+                }
             }
-            try await Task.sleep(for: .milliseconds(2))
+        }
+        for server in servers { await server.stop() }
+        return comparison.row("\(self.pace.rawValue), \(self.value) B, \(self.connections) x \(self.streams) x \(self.watches)")
+    }
+
+    private func key(_ watch: Int) -> [UInt8] {
+        self.pace == .prefixes ? EtcdServer.key(watch % self.total) : PutRequest.small.key
+    }
+
+    private func watch(_ server: EtcdServer) throws -> WatchReader {
+        let reader = WatchReader()
+        var number = 0
+        func request() -> WatchCreateRequest {
+            number += 1
+            return WatchCreateRequest(key: self.key(number), rangeEnd: self.pace == .prefixes ? self.key(number) + [0xFF] : [])
+        }
+        for _ in 0..<self.connections {
+            reader.connect(
+                port: server.port, streams: (0..<self.streams).map { _ in (0..<self.watches).map { _ in request() } })
+            try reader.wait(for: self.streams * self.watches)
+        }
+        return reader
+    }
+
+    private func change(_ server: EtcdServer, _ reader: WatchReader) throws -> [Double] {
+        let value = [UInt8](repeating: 0x76, count: self.value)
+        if self.pace == .burst {
+            let writers = Callers(
+                4, port: server.port, "KV/Put", PutRequest(key: self.key(0), value: value), calls: self.changes / 4)
+            let latencies = try writers.wait().latencies
+            try reader.wait(for: latencies.count * self.total)
+            return latencies
+        }
+        let writer = try RawConnection(port: server.port, method: "KV/Put")
+        let start = Date()
+        return try (1...self.changes).map { change in
+            if self.pace == .prefixes { Thread.sleep(until: start + Double(change) / 100) }
+            return try ContinuousClock().measure {
+                try writer.call(PutRequest(key: self.key(change * 7), value: value).encoded())
+                try reader.wait(for: self.eventsOfChange)
+            }.seconds
         }
     }
 }

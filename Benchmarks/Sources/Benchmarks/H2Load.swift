@@ -1,19 +1,14 @@
 internal import Foundation
 
-/// What h2load saw: recorded bytes over HTTP/2, the cheapest load there is, so that what is measured is the server.
-struct H2Load {
-    /// Answers a second.
-    var rate: Double
-    /// From request to answer, in seconds, of every request.
-    var latencies: [Double]
-
+/// Recorded bytes over HTTP/2 from h2load, the cheapest load of small requests, so that what is measured is the server.
+enum H2Load {
     /// Sends the gRPC request in the file `body` to `method`, over and over, `connections` times `streams` in flight.
     ///
     /// - Parameter server: Its URL, `http` or `https`; its certificate is not checked.
     /// - Throws: ``Failure`` when h2load is not there or fails, or when an answer's status is not 200.
     static func run(
         _ method: String, body: String, server: String, connections: Int, streams: Int, seconds: Double, log: String
-    ) throws -> H2Load {
+    ) throws -> Load {
         let program = "/usr/bin/h2load"
         guard FileManager.default.isExecutableFile(atPath: program) else {
             throw Failure("the load comes from h2load (Debian: nghttp2-client)")
@@ -31,11 +26,13 @@ struct H2Load {
         try load.run()
         load.waitUntilExit()
         guard load.terminationStatus == 0 else { throw Failure("h2load ended with \(load.terminationStatus)") }
-        return try H2Load(log: Data(contentsOf: URL(fileURLWithPath: log)))
+        return try Load(log: Data(contentsOf: URL(fileURLWithPath: log)))
     }
+}
 
+extension Load {
     /// Lines of: start in microseconds since 1970, status, microseconds to the end of the answer.
-    private init(log: Data) throws {
+    fileprivate init(log: Data) throws {
         self.latencies = []
         var (first, last) = (Int.max, 0)
         for line in log.split(separator: UInt8(ascii: "\n")) {

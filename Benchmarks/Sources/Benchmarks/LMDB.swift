@@ -49,7 +49,7 @@ internal import Foundation
             // Copied out, as ours is: etcd's values leave the transaction too.
             let value: [UInt8] = try unsafe key.withUnsafeBytes { key in
                 var name = unsafe MDB_val(mv_size: key.count, mv_data: .init(mutating: key.baseAddress))
-                var data = MDB_val()
+                var data = unsafe MDB_val()
                 try unsafe check(mdb_get(transaction, table, &name, &data), "get")
                 return unsafe Array(UnsafeRawBufferPointer(start: data.mv_data, count: data.mv_size))
             }

@@ -18,8 +18,8 @@ struct Settings {
     var directory = FileManager.default.currentDirectoryPath + "/.build/benchmark-data"
     /// The directory of etcd 3.5.
     var etcd = ProcessInfo.processInfo.environment["QUORATE_ETCD_35"] ?? ".tools/etcd-3.5.1"
-    /// The size of the large snapshot, in 10^9 bytes.
-    var gigabytes = 2.0
+    /// The size of the large database in 10^9 bytes, if not the benchmark's own.
+    var gigabytes: Double?
     var names: [String] = []
 
     static let usage = """
@@ -46,7 +46,7 @@ struct Settings {
             default: throw Failure(Self.usage)
             }
         }
-        guard self.rounds > 0, self.seconds > 0, self.gigabytes > 0, self.writers.allSatisfy({ $0 > 0 })
+        guard self.rounds > 0, self.seconds > 0, self.gigabytes ?? 1 > 0, self.writers.allSatisfy({ $0 > 0 })
         else { throw Failure(Self.usage) }
     }
 
@@ -77,7 +77,8 @@ struct Failure: Error, CustomStringConvertible {
 let all: [any Benchmark.Type] = [
     PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, RecoveryBenchmark.self,
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
-    ServeThreeBenchmark.self, FanoutBenchmark.self, MillionBenchmark.self,
+    ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
+    CeilingBenchmark.self, MillionBenchmark.self,
 ]
 
 @main

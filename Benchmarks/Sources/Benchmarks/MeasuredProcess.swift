@@ -1,3 +1,4 @@
+internal import CoreFoundation
 internal import Foundation
 
 /// What one run of a program cost.
@@ -14,7 +15,7 @@ struct Cost {
 ///
 /// - Throws: ``Failure`` when it cannot be started or ends with anything but 0.
 func measured(_ program: String, _ arguments: [String]) throws -> Cost {
-    var actions = posix_spawn_file_actions_t()
+    var actions = unsafe posix_spawn_file_actions_t()
     unsafe posix_spawn_file_actions_init(&actions)
     defer { unsafe posix_spawn_file_actions_destroy(&actions) }
     for descriptor in [STDOUT_FILENO, STDERR_FILENO] {
@@ -45,8 +46,10 @@ extension [Cost] {
 }
 
 /// The resident memory now of the process `pid`, or of this one where that is `self`; 0 of none.
-func residentMegabytes(of pid: String) -> Double {
+///
+/// - Parameter field: `VmHWM` for the most that it had.
+func residentMegabytes(of pid: String, field: String = "VmRSS") -> Double {
     let status = (try? String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8)) ?? ""
-    let line = status.split(separator: "\n").first { $0.hasPrefix("VmRSS:") } ?? ""
-    return (line.split(separator: " ").dropFirst().first.flatMap { Double($0) } ?? 0) / 1024
+    let line = status.split(separator: "\n").first { $0.hasPrefix(field) } ?? ""
+    return (line.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap { Double($0) } ?? 0) / 1024
 }

@@ -49,7 +49,7 @@ enum RecoveryBenchmark: Benchmark {
     /// A snapshot of a one-member etcd, filled to at least `settings.gigabytes`. Returns its size.
     private static func snapshot(_ settings: Settings, into file: String) async throws -> Int64 {
         let etcd = try await EtcdServer(settings, options: ["--quota-backend-bytes=8589934592"])
-        let keys = Int(settings.gigabytes * 1e9 / 1280)
+        let keys = Int((settings.gigabytes ?? 2) * 1e9 / 1280)
         try await etcd.fill(keys: keys, value: 1024)
         let bytes = try await etcd.snapshot(into: file)
         await etcd.stop()

@@ -1,6 +1,7 @@
 internal import ClusterAPI
 internal import Foundation
 internal import Operator
+internal import Platform
 internal import Simulation
 internal import Synchronization
 
@@ -38,15 +39,15 @@ private final class ModelHands: Hands {
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         self.clusters.withLock { clusters in
             let name = cluster.metadata.name
-            clusters[name, default: ModelCluster(name: name)].settle()
-            return clusters[name, default: ModelCluster(name: name)].observe()
+            clusters[name, default: ModelCluster(name: name)].converge()
+            return clusters[name, default: ModelCluster(name: name)].observe(cluster)
         }
     }
 
     func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
         try self.clusters.withLock { clusters in
             let name = cluster.metadata.name
-            let now = cluster.metadata.creationTimestamp
+            let now = cluster.metadata.creationTimestamp ?? Timestamp(seconds: 0)
             return try clusters[name, default: ModelCluster(name: name)].perform(action, now: now)
         }
     }
