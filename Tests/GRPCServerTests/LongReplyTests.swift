@@ -22,7 +22,7 @@ final class ArraySource: ByteSource {
 
     func fill(_ part: inout OutputRawSpan) throws {
         var skip = self.place.add(part.freeCapacity, ordering: .relaxed).oldValue
-        unsafe part.append(self.bytes.span.bytes, skipping: &skip)
+        unsafe self.bytes.withUnsafeBytes { unsafe part.append($0.bytes, skipping: &skip) }
         if self.taken > self.failsAfter { throw CancellationError() }
     }
 }
