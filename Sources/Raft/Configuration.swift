@@ -1,7 +1,3 @@
-#if QUORATE_PLANTED_BUGS
-    public import EtcdWire
-#endif
-
 extension RaftNode {
     /// How a member behaves. The defaults are etcd's own.
     public struct Configuration: Sendable, Hashable {
@@ -41,9 +37,6 @@ extension RaftNode {
         /// Whether a leader that is removed or made a learner steps down.
         public var stepDownOnRemoval = false
 
-        #if QUORATE_PLANTED_BUGS
-            public var bug: PlantedBug?
-        #endif
 
         public init(id: UInt64, seed: UInt64) {
             (self.id, self.seed) = (id, seed)

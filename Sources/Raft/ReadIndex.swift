@@ -75,9 +75,7 @@ extension RaftNode {
         guard request.entries.count == 1 else {
             throw RaftRefusal(.impossible("a read with \(request.entries.count) contexts"))
         }
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug == .readsBeforeItsTerm { return self.startRead(request) }
-        #endif
+        if planted(.readsBeforeItsTerm) { return self.startRead(request) }
         // Before its first commit even a member alone may know of less than was acknowledged before it was elected.
         if self.log.term(at: self.log.committed) == self.term {
             self.startRead(request)
@@ -100,9 +98,7 @@ extension RaftNode {
         if self.configuration.readOnly == .leaseBased || self.tracker.isAlone(self.id) {
             return self.respond(request, index: self.log.committed)
         }
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug == .readsUnconfirmed { return self.respond(request, index: self.log.committed) }
-        #endif
+        if planted(.readsUnconfirmed) { return self.respond(request, index: self.log.committed) }
         self.reads.add(request, index: self.log.committed)
         if let own = self.tracker.position(self.id) { self.tracker.members[own].acknowledgedRead = self.reads.last }
         self.broadcastHeartbeat()

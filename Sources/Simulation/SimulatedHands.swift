@@ -13,16 +13,9 @@ public struct SimulatedHands: Hands {
         self.world = world
         let machine = world.machine
         let disk = await machine.disk
-        let live = LiveHands(
+        self.live = LiveHands(
             runtime: machine, connector: SimulatedConnector(machine: machine),
             archives: LogArchives(disk: disk, clock: world.clock), clock: world.clock, disk: disk, freeBytes: { _ in nil })
-        #if QUORATE_PLANTED_BUGS
-            var spoiled = live
-            spoiled.bug = machine.bug
-            self.live = spoiled
-        #else
-            self.live = live
-        #endif
     }
 
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {

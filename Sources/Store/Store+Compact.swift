@@ -83,12 +83,8 @@ extension Store {
         repeat {
             compaction.next = self.index.filterSome(from: compaction.next) { history in
                 seen += 1
-                #if QUORATE_PLANTED_BUGS
-                    let bound = self.options.bug == .compactsTooMuch ? revision + 5 : revision
-                    return history.compact(at: bound, dropped: &dropped)
-                #else
-                    return history.compact(at: revision, dropped: &dropped)
-                #endif
+                let bound = planted(.compactsTooMuch) ? revision + 5 : revision
+                return history.compact(at: bound, dropped: &dropped)
             }
             compaction.isIndexDone = compaction.next == nil
         } while !compaction.isIndexDone && seen < limit && dropped.count < Compaction.batch

@@ -19,10 +19,8 @@ extension Store {
             withoutPuts: request.filters.contains(.noPut), withoutDeletions: request.filters.contains(.noDelete),
             prevKv: request.prevKv, state: .paused, cursor: request.startRevision == 0 ? next : request.startRevision)
         let slot = self.hub.insert(watcher, of: range)
-        #if QUORATE_PLANTED_BUGS
-            let step: Int64 = self.options.bug == .watchSkipsOnResume ? 1 : self.options.bug == .watchRepeatsOnResume ? -1 : 0
-            if watcher.cursor < next, watcher.cursor > 1 { _ = self.hub.update(slot) { $0.cursor += step } }
-        #endif
+        let step: Int64 = planted(.watchSkipsOnResume) ? 1 : planted(.watchRepeatsOnResume) ? -1 : 0
+        if step != 0, watcher.cursor < next, watcher.cursor > 1 { _ = self.hub.update(slot) { $0.cursor += step } }
         self.hub.setState(of: slot, to: watcher.cursor >= next ? .synced : .behind)
         return WatchResponse(header: self.header, watchID: watcher.id, created: true)
     }
@@ -103,9 +101,7 @@ extension Store {
 
     /// An empty response whose header says that the watch was told everything up to that revision, or nil when it was not.
     public func watchProgress(_ id: Int64) -> WatchResponse? {
-        #if QUORATE_PLANTED_BUGS
-            if self.options.bug == .tellsProgressEarly { return WatchResponse(header: self.header, watchID: id) }
-        #endif
+        if planted(.tellsProgressEarly) { return WatchResponse(header: self.header, watchID: id) }
         guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .synced,
             watcher.pending == nil
         else { return nil }

@@ -1,7 +1,3 @@
-#if QUORATE_PLANTED_BUGS
-    public import EtcdWire
-#endif
-
 /// How a member runs. The names, defaults and meanings are those of etcd's settings.
 public struct MemberConfiguration: Sendable, Hashable {
     // Member
@@ -92,9 +88,6 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var corruptCheckTime: Duration = .zero
 
     public var logLevel = "info"
-    #if QUORATE_PLANTED_BUGS
-        public var bug: PlantedBug?
-    #endif
 
     public init() {}
 

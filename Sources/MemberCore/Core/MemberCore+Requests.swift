@@ -136,9 +136,7 @@ extension MemberCore {
 
     private mutating func read(_ caller: Caller, _ request: ClientRequest, isLocal: Bool, _ who: Credentials?) {
         if isLocal { return self.respond(caller, self.response(to: request, who)) }
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug == .readsLocally { return self.respond(caller, self.response(to: request, who)) }
-        #endif
+        if planted(.readsLocally) { return self.respond(caller, self.response(to: request, who)) }
         self.reads.add(.call(caller, request, who), until: self.uptime + self.requestTimeout)
     }
 

@@ -139,12 +139,8 @@ package struct MemberCore: ~Copyable {
         (self.identity, self.files, self.storage) = (parts.identity, parts.files, parts.storage)
         self.raft = parts.raft
         self.store = parts.store
-        #if QUORATE_PLANTED_BUGS
-            let start = configuration.bug == .repeatsRequestIDs ? 0 : parts.firstRequestID
-            self.proposals = Proposals(memberID: parts.identity.memberID, start: start)
-        #else
-            self.proposals = Proposals(memberID: parts.identity.memberID, start: parts.firstRequestID)
-        #endif
+        let start = planted(.repeatsRequestIDs) ? 0 : parts.firstRequestID
+        self.proposals = Proposals(memberID: parts.identity.memberID, start: start)
         self.reads = Reads(start: parts.firstRequestID)
         self.watches = WatchStreams(
             progressInterval: configuration.watchProgressInterval,
@@ -152,9 +148,6 @@ package struct MemberCore: ~Copyable {
         self.compactor = AutoCompactor(configuration.autoCompaction, uptime: uptime)
         (self.uptime, self.leaseTime, self.lastTick) = (uptime, uptime, uptime)
         self.files.recordLoaded(self.store)
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug == .writesLate { self.files.late = [] }
-        #endif
     }
 
     /// Whether requests need a user. While they do not, nobody need be looked for: events may come without credentials.
@@ -245,16 +238,10 @@ package struct MemberCore: ~Copyable {
         while self.raft.hasReady {
             let ready = self.raft.ready()
             try self.post(ready.messages, send)
-            #if QUORATE_PLANTED_BUGS
-                if self.configuration.bug == .answersBeforeSync { try self.post(ready.messagesAfterAppend, send) }
-            #endif
+            if planted(.answersBeforeSync) { try self.post(ready.messagesAfterAppend, send) }
             if let snapshot = ready.snapshot { try self.files.save(snapshot) }
             if !ready.entries.isEmpty || ready.hardState != nil {
-                #if QUORATE_PLANTED_BUGS
-                    try self.files.append(ready.entries, self.spoiled(ready.hardState))
-                #else
-                    try self.files.append(ready.entries, ready.hardState)
-                #endif
+                try self.files.append(ready.entries, ready.hardState)
                 if ready.snapshot == nil { self.storage.append(ready.entries) }
                 if let state = ready.hardState { self.storage.hardState = state }
             }
@@ -308,11 +295,7 @@ package struct MemberCore: ~Copyable {
         self.storage.apply(snapshot)
         var store = try MemberParts.store(backend, self.identity, self.configuration, self.leaseTime)
         try Self.restoreMembers(&store, snapshot)
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug != .watchesLostWithSnapshot { store.adoptWatches(of: &self.store) }
-        #else
-            store.adoptWatches(of: &self.store)
-        #endif
+        store.adoptWatches(of: &self.store)
         let passwords = self.store.passwords
         self.store = store
         self.updateTokens(passwords)
@@ -406,9 +389,7 @@ package struct MemberCore: ~Copyable {
 
     /// The database as it stands now, with all that was applied, to be read while the member goes on.
     package mutating func snapshot() throws(StoreError) -> BoltReadTransaction {
-        #if QUORATE_PLANTED_BUGS
-            if self.configuration.bug == .sendsOldDatabase { return try self.files.backend.snapshot() }
-        #endif
+        if planted(.sendsOldDatabase) { return try self.files.backend.snapshot() }
         try self.store.prepareCommit()
         try self.files.backend.commit()
         return try self.files.backend.snapshot()
@@ -427,18 +408,6 @@ package struct MemberCore: ~Copyable {
 
     package mutating func withWatches(_ body: (inout WatchStreams, inout Store) -> Void) { body(&self.watches, &self.store) }
 }
-
-#if QUORATE_PLANTED_BUGS
-    extension MemberCore {
-        fileprivate func spoiled(_ state: HardState?) -> HardState? {
-            switch self.configuration.bug {
-            case .forgetsHardState: nil
-            case .forgetsVote: state.map { HardState(term: $0.term, vote: 0, commit: $0.commit) }
-            default: state
-            }
-        }
-    }
-#endif
 
 extension Result {
     fileprivate var isFailure: Bool { if case .failure = self { true } else { false } }

@@ -20,10 +20,8 @@ final class MemberFiles {
     private var hardState: HardState
     /// Up to where the database on the disk has all rows.
     private(set) var committedRevision: Int64 = 0
-    #if QUORATE_PLANTED_BUGS
-        /// What was to be made durable, and is not yet; nil in a member that does not make this mistake.
-        var late: [([RaftEntry], HardState?)]?
-    #endif
+    /// What was to be made durable, and is not yet, where that mistake is planted.
+    private var late: [([RaftEntry], HardState?)] = []
 
     /// Rows, bytes and time after which the database is committed. What is not committed is in the log.
     private static let (commitRows, commitBytes, commitInterval) = (20_000, 16_000_000, Duration.seconds(5))
@@ -43,24 +41,23 @@ final class MemberFiles {
 
     /// Makes entries and the hard state durable: one write, one sync.
     func append(_ entries: ArraySlice<RaftEntry>, _ state: HardState?) throws(MemberError) {
+        var state = planted(.forgetsHardState) ? nil : state
+        if planted(.forgetsVote) { state?.vote = 0 }
         if let state { self.hardState = state }
-        #if QUORATE_PLANTED_BUGS
-            if self.late != nil { return try self.appendLate(Array(entries), state) }
-        #endif
+        if planted(.writesLate) { return try self.appendLate(Array(entries), state) }
         try self.onLog { () throws(WALError) in try self.log.append(Array(entries), state) }
     }
 
-    #if QUORATE_PLANTED_BUGS
-        /// Writes only once there is much to write. A process that is killed meanwhile loses what it answered for.
-        private func appendLate(_ entries: [RaftEntry], _ state: HardState?) throws(MemberError) {
-            self.late?.append((entries, state))
-            guard let late, late.count >= 50 else { return }
-            self.late = []
-            try self.onLog { () throws(WALError) in
-                for (entries, state) in late { try self.log.append(entries, state) }
-            }
+    /// Writes only once there is much to write. A process that is killed meanwhile loses what it answered for.
+    private func appendLate(_ entries: [RaftEntry], _ state: HardState?) throws(MemberError) {
+        self.late.append((entries, state))
+        guard self.late.count >= 50 else { return }
+        let late = self.late
+        self.late = []
+        try self.onLog { () throws(WALError) in
+            for (entries, state) in late { try self.log.append(entries, state) }
         }
-    #endif
+    }
 
     // MARK: Database
 

@@ -171,18 +171,10 @@ extension MemberParts {
         let minimum = (configuration.electionTimeout.nanoseconds * 3 / 2 + 999_999_999) / 1_000_000_000
         // What stands in the log is applied as etcd's members do it: they may be in the same cluster, and must hold the same.
         // What clients ask of this member is looked at before it gets there.
-        #if QUORATE_PLANTED_BUGS
-            var options = Store.Options(
-                clusterID: identity.clusterID, memberID: identity.memberID, minimumLeaseTTL: minimum,
-                maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners,
-                checksAllOfTxn: false)
-            options.bug = configuration.bug
-        #else
-            let options = Store.Options(
-                clusterID: identity.clusterID, memberID: identity.memberID, minimumLeaseTTL: minimum,
-                maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners,
-                checksAllOfTxn: false)
-        #endif
+        let options = Store.Options(
+            clusterID: identity.clusterID, memberID: identity.memberID, minimumLeaseTTL: minimum,
+            maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners,
+            checksAllOfTxn: false)
         let store: Store
         do throws(StoreError) { store = try Store(backend: backend, options: options, uptime: uptime) } catch {
             throw MemberError(.corrupt, error.message)
@@ -198,9 +190,6 @@ extension MemberParts {
         raft.electionTicks = Int(configuration.electionTimeout / configuration.heartbeatInterval)
         raft.preVote = configuration.preVote
         raft.applied = applied
-        #if QUORATE_PLANTED_BUGS
-            raft.bug = configuration.bug
-        #endif
         do throws(RaftRefusal) {
             return try RaftNode(configuration: raft, storage: storage)
         } catch {

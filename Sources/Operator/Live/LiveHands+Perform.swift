@@ -134,9 +134,7 @@ extension LiveHands {
             // Defragmenting stops the member's writes for as long as its database takes to copy.
             _ = try await self.connect([endpoint], timeout: .seconds(600)).defragment()
         case .disarmNoSpace(let members, let via):
-            #if QUORATE_PLANTED_BUGS
-                let members = self.bug == .disarmsWrongMember ? [0] : members
-            #endif
+            let members = planted(.disarmsWrongMember) ? [0] : members
             for member in members {
                 _ = try await self.connect(via).alarm(
                     AlarmRequest(action: .deactivate, memberID: member, alarm: .noSpace))

@@ -1,11 +1,7 @@
 public import Backups
 public import ClusterAPI
 public import EtcdAPI
-#if QUORATE_PLANTED_BUGS
-    public import EtcdWire
-#else
-    internal import EtcdWire
-#endif
+internal import EtcdWire
 public import Platform
 internal import Recovery
 public import Runtimes
@@ -30,9 +26,6 @@ public struct LiveHands: Hands {
     let credentials = Credentials()
     let clock: any WallClock
     let disk: any Disk
-    #if QUORATE_PLANTED_BUGS
-        public var bug: PlantedBug?
-    #endif
 
     /// How long one member may take to answer.
     static let probeTimeout: Duration = .seconds(1)

@@ -108,9 +108,6 @@ extension Machine: Runtime {
         configuration.electionTimeout = options.tuning.electionTimeout
         (configuration.snapshotCount, configuration.snapshotCatchUpEntries) = (self.snapshotCount, self.snapshotCount / 4)
         configuration.segmentBytes = 64 << 10
-        #if QUORATE_PLANTED_BUGS
-            configuration.bug = self.bug
-        #endif
         return configuration
     }
 

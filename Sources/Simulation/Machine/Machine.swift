@@ -1,9 +1,5 @@
 internal import EtcdAPI
-#if QUORATE_PLANTED_BUGS
-    public import EtcdWire
-#else
-    internal import EtcdWire
-#endif
+internal import EtcdWire
 internal import MemberCore
 internal import Platform
 internal import Runtimes
@@ -48,9 +44,6 @@ actor Machine {
     /// Entries after which members write a snapshot of the raft state, whatever they are told: with few, those that join are
     /// sent the database.
     let snapshotCount: UInt64
-    #if QUORATE_PLANTED_BUGS
-        let bug: PlantedBug?
-    #endif
 
     init(_ options: MachineOptions, clock: VirtualClock) {
         var random = SeededRandom(seed: options.seed)
@@ -59,9 +52,6 @@ actor Machine {
         self.cluster = SimulatedCluster(seed: random.next(), isCalm: options.isCalm)
         self.snapshotCount = UInt64.random(in: 20...200, using: &random)
         self.random = random
-        #if QUORATE_PLANTED_BUGS
-            self.bug = options.bug
-        #endif
     }
 
     // MARK: Time
@@ -245,10 +235,6 @@ public struct MachineOptions: Sendable, Hashable {
     public var seed: UInt64
     /// Whether the network between members loses, repeats and delays nothing.
     public var isCalm = true
-    #if QUORATE_PLANTED_BUGS
-        /// A mistake that the controller and all members make.
-        public var bug: PlantedBug?
-    #endif
 
     public init(seed: UInt64 = 1) {
         self.seed = seed

@@ -1,8 +1,4 @@
-#if QUORATE_PLANTED_BUGS
-    public import EtcdWire
-#else
-    internal import EtcdWire
-#endif
+internal import EtcdWire
 internal import Histories
 internal import MemberCore
 internal import Platform
@@ -37,10 +33,6 @@ public struct MemberSimulation {
         public var holdsLeases: Bool
         /// Whether members go to another release of etcd and back all the while.
         public var changesReleases = false
-        #if QUORATE_PLANTED_BUGS
-            /// A mistake that all members make.
-            public var bug: PlantedBug?
-        #endif
 
         public init(seed: UInt64) {
             self.seed = seed

@@ -62,9 +62,6 @@ struct SimulatedCluster {
             configuration.snapshotCount = snapshotCount
             configuration.snapshotCatchUpEntries = catchUp
             configuration.segmentBytes = 32 << 10
-            #if QUORATE_PLANTED_BUGS
-                configuration.bug = options.bug
-            #endif
             configuration.initialAdvertisePeerURLs = ["http://\(names[number]):2380"]
             configuration.advertiseClientURLs = ["http://\(names[number]):2379"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }

@@ -40,6 +40,9 @@ struct MemberCommand: AsyncParsableCommand {
             let text = "etcd Version: \(level.server)\nQuorate: \(Version.number)\n"
             return Terminal.write(text, to: STDOUT_FILENO)
         }
+        #if QUORATE_PLANTED_BUGS
+            Terminal.environment("PLANTED_BUG").flatMap { PlantedBug(rawValue: $0) }?.plant()
+        #endif
         OpenFiles.raiseLimit()
         Terminal.writeFromBackground()
         let settings = try self.settings(of: self.flags)
@@ -49,7 +52,7 @@ struct MemberCommand: AsyncParsableCommand {
         let member: MemberServer
         do {
             member = try await MemberServer.start(
-                Self.planted(settings.configuration), log: { log.write($0) },
+                settings.configuration, log: { log.write($0) },
                 onServing: { ServiceManager.own.tell(.ready) { log.write(.warning, $0) } }, onEnd: { signal.yield($0) })
         } catch let error as MemberError {
             throw CommandError(error.code == .configuration ? .usage : .failed, error.message)
@@ -61,17 +64,6 @@ struct MemberCommand: AsyncParsableCommand {
         log.write(.info, "ending")
         ServiceManager.own.tell(.stopping) { log.write(.warning, $0) }
         try await member.stop()
-    }
-
-    /// In a build with planted mistakes, the one that PLANTED_BUG names.
-    private static func planted(_ configuration: MemberConfiguration) -> MemberConfiguration {
-        #if QUORATE_PLANTED_BUGS
-            var configuration = configuration
-            configuration.bug = Terminal.environment("PLANTED_BUG").flatMap { PlantedBug(rawValue: $0) }
-            return configuration
-        #else
-            return configuration
-        #endif
     }
 
     private func settings(of flags: [String]) throws -> MemberSettings {

@@ -68,6 +68,7 @@ struct Simulate: AsyncParsableCommand {
 
     func run() async throws {
         if self.controller { return try await self.sweep() }
+        try self.plantBug()
         let clock = SystemClock()
         let begin = clock.uptime()
         var sum = Sum(seed: self.seed)
@@ -77,7 +78,8 @@ struct Simulate: AsyncParsableCommand {
             return sum.seeds < max(1, self.count ?? 1)
         }
         while goesOn() {
-            let options = try self.options(self.seed &+ sum.seeds)
+            var options = MemberSimulation.Options(seed: self.seed &+ sum.seeds)
+            options.syncs = !self.withoutSync
             sum.seeds += 1
             if self.only != .clusters {
                 let report = MemberSimulation.run(options)
@@ -85,7 +87,7 @@ struct Simulate: AsyncParsableCommand {
                 sum.add(report)
             }
             if self.only != .members {
-                let report = await ClusterSimulation.run(Self.machine(options))
+                let report = await ClusterSimulation.run(MachineOptions(seed: options.seed))
                 let story = self.quiet ? [] : report.story.map { "\n  \($0)" }
                 self.show("\(report)\(story.joined())", isOK: report.violations.isEmpty)
                 sum.add(report)
@@ -114,27 +116,16 @@ struct Simulate: AsyncParsableCommand {
         Terminal.write("\(outcome.runs) runs of the controller, each with a fault: all end as they should\n", to: STDOUT_FILENO)
     }
 
-    private func options(_ seed: UInt64) throws -> MemberSimulation.Options {
-        var options = MemberSimulation.Options(seed: seed)
-        options.syncs = !self.withoutSync
+    private func plantBug() throws {
         #if QUORATE_PLANTED_BUGS
             if let bug {
-                guard let planted = PlantedBug(rawValue: bug) else {
+                guard let known = PlantedBug(rawValue: bug) else {
                     let names = PlantedBug.allCases.map(\.rawValue).joined(separator: "\n  ")
                     throw CommandError(.usage, "--bug: one of\n  \(names)")
                 }
-                options.bug = planted
+                known.plant()
             }
         #endif
-        return options
-    }
-
-    private static func machine(_ options: MemberSimulation.Options) -> MachineOptions {
-        var machine = MachineOptions(seed: options.seed)
-        #if QUORATE_PLANTED_BUGS
-            machine.bug = options.bug
-        #endif
-        return machine
     }
 
     private func append(_ line: String, to path: String) throws {
