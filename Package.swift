@@ -136,7 +136,7 @@ let network: [Target] = [
         ]),
     // Floor 3.
     room(
-        "GRPCServer",
+        "HTTPServer",
         [
             "Platform", "Certificates",
             .product(name: "NIOCore", package: "swift-nio"),
@@ -158,7 +158,7 @@ let network: [Target] = [
     room(
         "Member",
         [
-            "Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Certificates", "GRPCServer", "Store",
+            "Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Certificates", "HTTPServer", "Store",
             "MemberCore", "Gateway",
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOPosix", package: "swift-nio"),
@@ -169,7 +169,7 @@ let network: [Target] = [
     room(
         "Console",
         [
-            "Platform", "YAML", "EtcdWire", "Certificates", "GRPCServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
+            "Platform", "YAML", "EtcdWire", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
             "Kubernetes", "Operator", log,
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -185,7 +185,7 @@ let network: [Target] = [
     room(
         "Agents",
         [
-            "Platform", "YAML", "Digests", "Certificates", "GRPCServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
+            "Platform", "YAML", "Digests", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
             "Kubernetes", "Operator", log,
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
             .product(name: "NIOCore", package: "swift-nio"),
@@ -199,7 +199,7 @@ let network: [Target] = [
         name: "quorate",
         dependencies: [
             "Platform", "YAML", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Backups", "Certificates", "Runtimes",
-            "Reconcile", "EmbeddedStore", "Recovery", "MemberCore", "Member", "GRPCServer", "Operator", "Console", "Agents",
+            "Reconcile", "EmbeddedStore", "Recovery", "MemberCore", "Member", "HTTPServer", "Operator", "Console", "Agents",
             "Simulation", "Drills", "Pages", "ObjectStorage", "Kubernetes", log,
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
@@ -213,7 +213,7 @@ let network: [Target] = [
         swiftSettings: settings),
     .target(
         name: "Mutations",
-        dependencies: ["Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "GRPCServer", "Store", "Recovery"],
+        dependencies: ["Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "HTTPServer", "Store", "Recovery"],
         path: "Tests/Mutations", swiftSettings: settings),
     tests(
         "CertificatesTests",
@@ -233,7 +233,7 @@ let network: [Target] = [
         "QuorateTests",
         [
             "Platform", "YAML", "ClusterAPI", "Certificates", "EtcdWire", "EtcdAPI", "EtcdClient", "Recovery", "Reconcile",
-            "EmbeddedStore", "GRPCServer", "Operator", "Console", "Pages", "TestSupport", "quorate", log,
+            "EmbeddedStore", "HTTPServer", "Operator", "Console", "Pages", "TestSupport", "quorate", log,
             "Backups", "ObjectStorage", "Kubernetes", "FakeKubernetes", "Runtimes",
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
             .product(name: "NIOCore", package: "swift-nio"),
@@ -241,9 +241,9 @@ let network: [Target] = [
             .product(name: "NIOPosix", package: "swift-nio"),
         ]),
     tests(
-        "GRPCServerTests",
+        "HTTPServerTests",
         [
-            "Platform", "Certificates", "GRPCServer", "TestSupport",
+            "Platform", "Certificates", "HTTPServer", "TestSupport",
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOPosix", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -259,7 +259,7 @@ let network: [Target] = [
     tests(
         "MemberTests",
         [
-            "Platform", "EtcdWire", "Bolt", "WriteAheadLog", "EtcdAPI", "Certificates", "EtcdClient", "Raft", "GRPCServer",
+            "Platform", "EtcdWire", "Bolt", "WriteAheadLog", "EtcdAPI", "Certificates", "EtcdClient", "Raft", "HTTPServer",
             "Store", "MemberCore", "Member", "TestSupport",
             .product(name: "GRPCCore", package: "grpc-swift-2"),
             .product(name: "NIOCore", package: "swift-nio"),
@@ -290,7 +290,7 @@ let network: [Target] = [
         "EndToEndTests",
         [
             "Platform", "YAML", "EtcdWire", "EtcdAPI", "Certificates", "EtcdClient", "ClusterAPI", "Backups", "Reconcile",
-            "Operator", "GRPCServer", "Kubernetes", "FakeKubernetes", "TestSupport", "quorate", log,
+            "Operator", "HTTPServer", "Kubernetes", "FakeKubernetes", "TestSupport", "quorate", log,
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import Logging
 internal import Platform
 public import Runtimes
@@ -25,7 +25,7 @@ extension Agent {
 }
 
 extension Agent.Pod {
-    func startProbes() async throws -> GRPCServer {
+    func startProbes() async throws -> HTTPServer {
         let readiness = MemberReadiness(url: self.doors.healthURL)
         return try await PodProbes { await readiness.isReady() }.start(host: self.doors.address, port: self.probePort)
     }

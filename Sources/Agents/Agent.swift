@@ -1,5 +1,5 @@
 internal import Certificates
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
@@ -62,9 +62,9 @@ public struct Agent: Service {
     /// Serves until the task is cancelled or the service group shuts down. Members go on, but for the one of a pod.
     public func run() async throws {
         let pod = self.configuration.pod
-        let address = GRPCServerConfiguration.Address.tcp(
+        let address = HTTPServerConfiguration.Address.tcp(
             host: pod?.doors.address ?? self.configuration.host, port: self.configuration.port)
-        var configuration = GRPCServerConfiguration(addresses: [address])
+        var configuration = HTTPServerConfiguration(addresses: [address])
         let log = self.log
         let security = try self.identity.serverSecurity { log.warning("\($0)") }
         configuration.security[address] = .init(tls: security)
@@ -73,7 +73,7 @@ public struct Agent: Service {
         OpenFiles.raiseLimit()
         configuration.limits.maxConnections = min(512, OpenFiles.limit / 4)
         configuration.limits.maxHandshakes = 4 * configuration.limits.maxConnections
-        let server = GRPCServer(
+        let server = HTTPServer(
             configuration: configuration, methods: MethodTable(), group: .singleton,
             refusal: { refusal in
                 let error = RuntimeError(.unreachable, "the agent has \(refusal)")

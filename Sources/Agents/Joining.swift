@@ -1,7 +1,7 @@
 internal import AsyncHTTPClient
 public import Certificates
 internal import FoundationEssentials
-internal import GRPCServer
+internal import HTTPServer
 public import Logging
 internal import NIOCore
 internal import NIOHTTP1
@@ -69,13 +69,13 @@ public struct JoinServer: Service {
     }
 
     public func run() async throws {
-        let address = GRPCServerConfiguration.Address.tcp(host: self.host, port: self.port)
-        var configuration = GRPCServerConfiguration(addresses: [address])
+        let address = HTTPServerConfiguration.Address.tcp(host: self.host, port: self.port)
+        var configuration = HTTPServerConfiguration(addresses: [address])
         configuration.security[address] = .init(tls: try await self.registrar.security(hosts: [self.host]))
         configuration.limits.maxConnections = min(256, OpenFiles.limit / 8)
         configuration.limits.maxHandshakes = 4 * configuration.limits.maxConnections
         configuration.limits.maxHTTP1Body = 64 << 10
-        let server = GRPCServer(
+        let server = HTTPServer(
             configuration: configuration, methods: MethodTable(), group: .singleton,
             refusal: { refusal in
                 let error = RuntimeError(.unreachable, "the controller has \(refusal)")
@@ -84,7 +84,7 @@ public struct JoinServer: Service {
             http1: { request, respond in Task { respond(await self.respond(to: request)) } })
         let own = HostAndPort(host: self.host, port: self.port)
         do { _ = try await server.start() } catch {
-            throw RuntimeError(.other, "--join-listen \(own): \(GRPCServer.listenProblem(error)); name another address")
+            throw RuntimeError(.other, "--join-listen \(own): \(HTTPServer.listenProblem(error)); name another address")
         }
         self.log.info("machines can join", metadata: ["address": "\(own)"])
         self.onRunning()

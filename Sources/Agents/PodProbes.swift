@@ -1,5 +1,5 @@
 internal import AsyncHTTPClient
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
@@ -10,11 +10,11 @@ struct PodProbes: Sendable {
     let isReady: @Sendable () async -> Bool
 
     /// Serves until it is shut down.
-    func start(host: String, port: Int) async throws -> GRPCServer {
-        var configuration = GRPCServerConfiguration(addresses: [.tcp(host: host, port: port)])
+    func start(host: String, port: Int) async throws -> HTTPServer {
+        var configuration = HTTPServerConfiguration(addresses: [.tcp(host: host, port: port)])
         configuration.limits.maxConnections = 64
         configuration.limits.maxHTTP1Body = 0
-        let server = GRPCServer(
+        let server = HTTPServer(
             configuration: configuration, methods: MethodTable(), group: .singleton,
             http1: { request, respond in Task { respond(await self.response(to: request.method, request.path)) } })
         _ = try await server.start()

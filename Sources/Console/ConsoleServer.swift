@@ -1,6 +1,6 @@
 public import Certificates
 public import EtcdAPI
-internal import GRPCServer
+internal import HTTPServer
 internal import Glibc
 public import Logging
 internal import NIOCore
@@ -55,7 +55,7 @@ public struct ConsoleServer: Service {
     /// Serves until the task is cancelled or the service group shuts down, and then ends open watches.
     public func run() async throws {
         let responder = self.responder
-        let server = GRPCServer(
+        let server = HTTPServer(
             configuration: self.configuration, methods: MethodTable(), group: .singleton,
             refusal: { responder.response(to: $0) },
             http1: { request, respond in Task { respond(await responder.respond(to: request)) } })
@@ -70,13 +70,13 @@ public struct ConsoleServer: Service {
         await server.shutdown(grace: .seconds(10))
     }
 
-    private var configuration: GRPCServerConfiguration {
-        let address: GRPCServerConfiguration.Address =
+    private var configuration: HTTPServerConfiguration {
+        let address: HTTPServerConfiguration.Address =
             switch self.listen {
             case .tcp(let host, let port): .tcp(host: host, port: port)
             case .unix(let path): .unix(path: path)
             }
-        var configuration = GRPCServerConfiguration(addresses: [address])
+        var configuration = HTTPServerConfiguration(addresses: [address])
         configuration.security[address] = self.security.map { .init(tls: $0) }
         configuration.limits.maxConnections = self.maximumConnections
         // Who has not agreed on TLS yet makes room as others do, and is not refused without a word.
@@ -87,12 +87,12 @@ public struct ConsoleServer: Service {
     }
 
     /// - Returns: The address, with the port that was chosen.
-    private func start(_ server: GRPCServer) async throws(ListenError) -> ListenAddress {
+    private func start(_ server: HTTPServer) async throws(ListenError) -> ListenAddress {
         let addresses: [SocketAddress]
         do {
             addresses = try await server.start(opens: false)
         } catch {
-            throw ListenError("\(self.listen): \(GRPCServer.listenProblem(error)); --listen names another address")
+            throw ListenError("\(self.listen): \(HTTPServer.listenProblem(error)); --listen names another address")
         }
         defer { server.open() }
         switch self.listen {

@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 public import Logging
 internal import NIOCore
 internal import NIOHTTP1
@@ -36,11 +36,11 @@ public struct MetricsServer: Service {
     /// Serves until the task is cancelled or the service group shuts down.
     /// - Throws: ``ListenError`` where it cannot listen.
     public func run() async throws {
-        var configuration = GRPCServerConfiguration(addresses: [.tcp(host: self.host, port: self.port)])
+        var configuration = HTTPServerConfiguration(addresses: [.tcp(host: self.host, port: self.port)])
         configuration.limits.maxConnections = self.maximumConnections
         configuration.limits.maxHTTP1Body = 0
         configuration.limits.idleTimeout = .seconds(300)
-        let server = GRPCServer(
+        let server = HTTPServer(
             configuration: configuration, methods: MethodTable(), group: .singleton,
             http1: { request, respond in Task { respond(await self.response(to: request)) } })
         let chosen: Int?
@@ -48,7 +48,7 @@ public struct MetricsServer: Service {
             chosen = try await server.start().first?.port
         } catch {
             let wanted = ListenAddress.tcp(host: self.host, port: self.port)
-            throw ListenError("--metrics-listen \(wanted): \(GRPCServer.listenProblem(error)); name another address")
+            throw ListenError("--metrics-listen \(wanted): \(HTTPServer.listenProblem(error)); name another address")
         }
         let address = ListenAddress.tcp(host: self.host, port: chosen ?? self.port)
         self.logger.info("serving metrics", metadata: ["address": "\(address)"])

@@ -24,21 +24,21 @@ struct ObjectCollection: Sendable {
 
     static func resources<Object: ServedResource>(_ type: Object.Type) -> ObjectCollection {
         ObjectCollection(
-            apiVersion: ClusterAPI.apiVersion, kind: Object.kind, columns: Columns.definitions(Object.rows),
+            apiVersion: ClusterAPI.apiVersion, kind: Object.kind, columns: APITables.definitions(Object.rows),
             hasField: { ResourceSchema.of(Object.self)?.hasField($0) ?? false },
             prefix: { $0.map { ObjectKey.prefix(plural: Object.plural, namespace: $0) } ?? Object.keyPrefix },
             read: { _, value, revision in self.item(try Object(stored: value, modRevision: revision)) })
     }
 
     static func item<Object: ServedResource>(_ object: Object) -> Item {
-        Item(document: object.document) { now in Columns.cells(Object.rows, of: object, at: now) }
+        Item(document: object.document) { now in APITables.cells(Object.rows, of: object, at: now) }
     }
 
     /// - Parameter isNative: Whether to show events as they are stored, not as Kubernetes' `v1` writes them.
     static func events(isNative: Bool) -> ObjectCollection {
         ObjectCollection(
             apiVersion: isNative ? ClusterAPI.apiVersion : "v1", kind: "Event",
-            columns: ["Last Seen", "Type", "Reason", "Object", "Message"].map { Columns.definition($0) },
+            columns: ["Last Seen", "Type", "Reason", "Object", "Message"].map { APITables.definition($0) },
             hasField: { (isNative ? Self.eventFields : Self.coreEventFields).contains($0.joined(separator: ".")) },
             prefix: { "\(ObjectKey.root)events/" + ($0.map { "\($0)/" } ?? "") },
             read: { key, value, revision in

@@ -1,5 +1,5 @@
 internal import ClusterAPI
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOHTTP1
 internal import Synchronization
 internal import YAML

@@ -9,10 +9,10 @@ internal import Store
 /// owns it all; calls suspend until that thread has answered. After the first failed write or sync nothing is done any
 /// more: every call fails with `unavailable`, and ``EmbeddedStoreConfiguration/onFatal`` is told.
 public final class EmbeddedStore: Sendable {
-    let mailbox: Mailbox<EngineMessage>
+    let mailbox: Mailbox<StoreMessage>
     private let configuration: EmbeddedStoreConfiguration
 
-    private init(_ mailbox: Mailbox<EngineMessage>, _ configuration: EmbeddedStoreConfiguration) {
+    private init(_ mailbox: Mailbox<StoreMessage>, _ configuration: EmbeddedStoreConfiguration) {
         (self.mailbox, self.configuration) = (mailbox, configuration)
     }
 
@@ -26,15 +26,15 @@ public final class EmbeddedStore: Sendable {
         directory: String, disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(),
         configuration: EmbeddedStoreConfiguration = EmbeddedStoreConfiguration()
     ) async throws -> EmbeddedStore {
-        let mailbox = Mailbox<EngineMessage>()
+        let mailbox = Mailbox<StoreMessage>()
         try await withCheckedContinuation { (opened: CheckedContinuation<Result<Void, EmbeddedStoreError>, Never>) in
             startThread(named: "store") {
                 do throws(EmbeddedStoreError) {
                     let core = try StoreCore.open(
                         directory: directory, disk: disk, configuration: configuration, uptime: clock.uptime())
-                    let engine = Engine(core, directory, mailbox, clock, configuration)
+                    let thread = StoreThread(core, directory, mailbox, clock, configuration)
                     opened.resume(returning: .success(()))
-                    engine.run()
+                    thread.run()
                 } catch {
                     mailbox.close()
                     opened.resume(returning: .failure(error))
@@ -55,7 +55,7 @@ public final class EmbeddedStore: Sendable {
 
     /// Sends a message and waits for its answer.
     func ask<Value: Sendable>(
-        _ message: (EngineMessage.Reply<Value>) -> EngineMessage
+        _ message: (StoreMessage.Reply<Value>) -> StoreMessage
     ) async throws(EtcdError) -> Value {
         try await withCheckedContinuation { continuation in
             guard self.mailbox.send(message(continuation)) else {
@@ -130,7 +130,7 @@ extension EmbeddedStore: WatchClient {
     public func watch(
         _ request: WatchCreateRequest, onResponse: @escaping @Sendable (WatchResponse) async -> Void
     ) async throws(EtcdError) {
-        let watcher = Watcher(request, limit: self.configuration.watchQueueLimit)
+        let watcher = WatchBuffer(request, limit: self.configuration.watchQueueLimit)
         let mailbox = self.mailbox
         guard mailbox.send(.watch(watcher)) else { throw .storeClosed }
         defer { mailbox.send(.cancel(watcher)) }
@@ -143,7 +143,7 @@ extension EmbeddedStore: WatchClient {
     }
 
     private static func consume(
-        _ watcher: Watcher, _ mailbox: Mailbox<EngineMessage>,
+        _ watcher: WatchBuffer, _ mailbox: Mailbox<StoreMessage>,
         _ onResponse: @Sendable (WatchResponse) async -> Void
     ) async -> Result<Void, EtcdError> {
         do throws(EtcdError) {

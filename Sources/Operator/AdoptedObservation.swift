@@ -4,7 +4,7 @@ public import EtcdWire
 /// in its member list too.
 public struct AdoptedObservation: Sendable, Hashable {
     /// As its leader gave it; nil when there is no leader or it did not answer.
-    public var membership: Membership?
+    public var membership: ObservedMembership?
     /// Every member of the list that has no place of ours, sorted by id.
     public var members: [AdoptedMember] = []
     public var alarms: [AlarmMember] = []

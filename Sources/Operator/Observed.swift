@@ -22,7 +22,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// Every running member, sorted by name, with its answer.
     public var probes: [MemberProbe] = []
     /// The member list as the leader gave it; nil when there is no leader or it did not answer.
-    public var membership: Membership?
+    public var membership: ObservedMembership?
     /// What the leader says to a controller that is none of its users: it tells it how it is, and refuses changes.
     public var userRefusal: String?
     /// Whether authentication is enabled. Nil where no leader said so, and where it makes no difference: members are asked
@@ -168,7 +168,7 @@ extension EtcdCluster {
 }
 
 /// etcd's own member list, as the leader gave it.
-public struct Membership: Sendable, Hashable {
+public struct ObservedMembership: Sendable, Hashable {
     public var clusterID: UInt64
     /// Sorted by id.
     public var members: [Member]

@@ -3,7 +3,7 @@
 ///
 /// - Parameter taken: What a member that was taken over keeps. Where a flag is there twice, etcd goes by the last.
 func etcdArguments(
-    _ place: MemberPlace, _ options: StartOptions, _ engine: Engine, in directory: MemberDirectory,
+    _ place: MemberPlace, _ options: StartOptions, _ engine: EngineProgram, in directory: MemberDirectory,
     at doors: MemberDoors? = nil, as taken: TakenMember? = nil
 ) -> [String] {
     // etcd takes both on one port.
@@ -64,7 +64,7 @@ extension MemberTuning {
 
 /// The environment of a member. It leaves out what is meant for the controller, what would set etcd's options apart from the
 /// spec, and the controller's connection to the service manager.
-func memberEnvironment(_ environment: [String: String], engine: Engine) -> [String: String] {
+func memberEnvironment(_ environment: [String: String], engine: EngineProgram) -> [String: String] {
     let manager: Set<String> = [
         "NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES", "INVOCATION_ID",
         "JOURNAL_STREAM", "MAINPID", "MANAGERPID",

@@ -26,7 +26,7 @@ struct ProgramLookup {
     /// When to look again all the same, as an uptime: a program may have failed to tell its version only once.
     var end: Duration
     /// Nil until it is found, and where there is none.
-    var engine: Engine?
+    var engine: EngineProgram?
 }
 
 extension ProcessRuntime {
@@ -45,7 +45,7 @@ extension ProcessRuntime {
 
     /// What a start would run, as far as it is known by now. Programs are asked for their versions beside the look, which one
     /// that hangs must not delay.
-    private func installed(_ choice: EngineChoice) -> Engine? {
+    private func installed(_ choice: EngineChoice) -> EngineProgram? {
         let files = self.programs(for: choice).compactMap { path in
             (try? self.disk.stat(path)).flatMap { $0.isDirectory ? nil : ProgramFile(path: path, info: $0) }
         }

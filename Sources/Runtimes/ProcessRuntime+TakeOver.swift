@@ -87,7 +87,7 @@ extension ProcessRuntime {
         let question = VersionQuestion(program: ProgramFile(path: "", info: info), arguments: ["--version"])
         if let version = self.versions[question] { return version }
         let result = try? await self.run(program, ["--version"], timeLimit: .seconds(10))
-        let version = result.flatMap { $0.ending == .exited(0) ? Engine.version(in: $0.output) : nil }
+        let version = result.flatMap { $0.ending == .exited(0) ? EngineProgram.version(in: $0.output) : nil }
         self.versions[question] = version
         return version
     }

@@ -83,7 +83,7 @@ struct TakenMember: Codable, Hashable, Sendable {
     // MARK: Its other settings
 
     /// The flags that a start adds. Another release or another program gets only those that each takes.
-    func flags(for engine: Engine, _ security: MemberSecurity?) -> [String] {
+    func flags(for engine: EngineProgram, _ security: MemberSecurity?) -> [String] {
         let isSame = engine.type == .etcd && engine.version.split(separator: ".").prefix(2).joined(separator: ".") == self.level
         return self.settings.sorted { $0.key < $1.key }.compactMap { name, value in
             guard isSame || Self.common.contains(name) else { return nil }

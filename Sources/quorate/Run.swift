@@ -2,7 +2,7 @@ internal import Agents
 internal import ArgumentParser
 internal import Certificates
 internal import Console
-internal import GRPCServer
+internal import HTTPServer
 
 /// `quorate run`: the controller itself.
 struct Run: AsyncParsableCommand {

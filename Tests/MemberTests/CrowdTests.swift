@@ -2,7 +2,7 @@ import Certificates
 import EtcdAPI
 import EtcdClient
 import EtcdWire
-import GRPCServer
+import HTTPServer
 import NIOCore
 import NIOPosix
 import Platform

@@ -1,6 +1,6 @@
 import Bolt
 import EtcdWire
-import GRPCServer
+import HTTPServer
 import Platform
 import Store
 import Testing

@@ -1,5 +1,5 @@
 import EtcdWire
-import GRPCServer
+import HTTPServer
 import MemberCore
 import Store
 import Synchronization

@@ -1,5 +1,5 @@
 internal import Bolt
-internal import GRPCServer
+internal import HTTPServer
 internal import Synchronization
 
 /// A client's connection to a member, from its first byte on: cut in any way, the same calls and the same answers as in one
@@ -83,7 +83,7 @@ private struct Served: Equatable {
 
     /// Small ones, so that inputs meet them.
     private static let limits = {
-        var limits = GRPCServerConfiguration.Limits()
+        var limits = HTTPServerConfiguration.Limits()
         (limits.maxMessageSize, limits.maxConcurrentStreams) = (4_000, 8)
         (limits.maxHeaderListSize, limits.maxHeaderFields) = (2_000, 20)
         (limits.streamWindow, limits.requestBudget) = (1_000, 6_000)

@@ -5,7 +5,7 @@ internal import TestSupport
 internal import Testing
 internal import YAML
 
-@testable internal import GRPCServer
+@testable internal import HTTPServer
 @testable internal import quorate
 
 @Suite("The dashboard")

@@ -97,7 +97,7 @@ struct EngineTests {
     @Test("A native member is told which release it keeps, where that is not 3.5")
     func subcommands() {
         func subcommand(_ type: EngineType, _ version: String) -> [String] {
-            Engine(type: type, path: "/x", version: version).subcommand
+            EngineProgram(type: type, path: "/x", version: version).subcommand
         }
         #expect(["", "3.5", "3.5.21"].allSatisfy { subcommand(.native, $0) == ["member"] })
         #expect(["3.6", "3.6.14"].allSatisfy { subcommand(.native, $0) == ["member", "--etcd-version", "3.6"] })
@@ -153,11 +153,11 @@ struct EngineTests {
 
     @Test("Versions match by their parts")
     func versions() {
-        let engine = Engine(type: .etcd, path: "/etcd", version: "3.5.10")
+        let engine = EngineProgram(type: .etcd, path: "/etcd", version: "3.5.10")
         #expect(["3", "3.5", "3.5.10"].allSatisfy(engine.matches))
         #expect(!["", "3.5.1", "3.5.10.1", "3.6", "5"].contains(where: engine.matches))
         #expect(engine.isAtLeast(3, 5) && engine.isAtLeast(3, 4) && !engine.isAtLeast(3, 6) && !engine.isAtLeast(4, 0))
-        #expect(Engine.version(in: "etcd Version: 3.4.23\nGit SHA: x\n") == "3.4.23")
-        #expect(Engine.version(in: "etcdctl version: 3.4.23") == nil)
+        #expect(EngineProgram.version(in: "etcd Version: 3.4.23\nGit SHA: x\n") == "3.4.23")
+        #expect(EngineProgram.version(in: "etcdctl version: 3.4.23") == nil)
     }
 }

@@ -136,7 +136,7 @@ struct NativeTests {
             "TZ": "UTC",
         ]
         for type in EngineType.allCases {
-            let engine = Engine(type: type, path: "/x", version: "3.5.1")
+            let engine = EngineProgram(type: type, path: "/x", version: "3.5.1")
             #expect(memberEnvironment(given, engine: engine) == ["PATH": "/bin", "TZ": "UTC"])
         }
     }
@@ -151,7 +151,7 @@ struct NativeTests {
         let place = MemberPlace(
             name: "a", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/a/data")
         for type in EngineType.allCases {
-            let engine = Engine(type: type, path: "/x", version: version)
+            let engine = EngineProgram(type: type, path: "/x", version: version)
             let arguments = etcdArguments(place, options([place]), engine, in: MemberDirectory(path: "/a"))
             let flag = "--experimental-initial-corrupt-check=true"
             #expect(arguments.contains(flag) == (isChecked && type == .etcd))

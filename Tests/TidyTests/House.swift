@@ -6,7 +6,7 @@ enum House {
         "Platform": 1, "YAML": 1, "EtcdWire": 1, "Digests": 1, "Pages": 1,
         "Bolt": 2, "WriteAheadLog": 2, "Raft": 2, "Certificates": 2, "EtcdAPI": 2, "ClusterAPI": 2, "Backups": 2,
         "Runtimes": 2, "Histories": 2, "KineTable": 2,
-        "GRPCServer": 3, "EtcdClient": 3, "ObjectStorage": 3, "Store": 3, "Reconcile": 3, "Drills": 3, "Kubernetes": 3,
+        "HTTPServer": 3, "EtcdClient": 3, "ObjectStorage": 3, "Store": 3, "Reconcile": 3, "Drills": 3, "Kubernetes": 3,
         "EmbeddedStore": 4, "Recovery": 4, "MemberCore": 4, "Gateway": 4,
         "Member": 5, "Operator": 5,
         "Console": 6, "Agents": 6, "Simulation": 6, "Monitoring": 6,
@@ -16,7 +16,7 @@ enum House {
     /// Rooms below that a room still never imports: the controller sees a cluster through etcd's API and its disk
     /// formats alone, whatever its engine is.
     static let never: [String: Set<String>] = [
-        "Operator": ["MemberCore", "Store", "Raft", "Bolt", "GRPCServer", "EtcdClient"],
+        "Operator": ["MemberCore", "Store", "Raft", "Bolt", "HTTPServer", "EtcdClient"],
         // They know etcd as protocols; what runs wires the connection in.
         "Reconcile": ["EtcdClient"], "EmbeddedStore": ["EtcdClient"], "Console": ["EtcdClient"], "Simulation": ["EtcdClient"],
         "Drills": ["EtcdClient"],
@@ -24,7 +24,7 @@ enum House {
 
     /// Rooms that stand on the standard library, the C library, and rooms below.
     static let noFoundation: Set<String> = [
-        "Platform", "YAML", "EtcdWire", "Digests", "EtcdAPI", "Bolt", "WriteAheadLog", "Raft", "GRPCServer", "ClusterAPI",
+        "Platform", "YAML", "EtcdWire", "Digests", "EtcdAPI", "Bolt", "WriteAheadLog", "Raft", "HTTPServer", "ClusterAPI",
         "ObjectStorage", "Store", "Reconcile", "EmbeddedStore", "Histories", "Drills", "Kubernetes", "Pages",
         "Gateway", "KineTable", "Monitoring",
     ]

@@ -1,5 +1,5 @@
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 internal import Synchronization
 

@@ -1,5 +1,5 @@
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 
 /// etcd's service v3lockpb.Lock.

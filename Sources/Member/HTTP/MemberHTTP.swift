@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import Gateway
 internal import NIOHTTP1
 internal import Platform

@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 
 extension MetricsText {
     /// What gRPC's middleware for Prometheus counts, for every method and code from the start: a rate sees the first failure

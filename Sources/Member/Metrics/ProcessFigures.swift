@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import Glibc
 internal import Platform
 internal import MemberCore

@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 internal import Synchronization
 
@@ -8,9 +8,9 @@ struct OwnCalls: Sendable {
     private let place = ServerPlace()
 
     /// Serves the calls from now on: the server's methods may be made of these calls.
-    func connect(to server: GRPCServer) { self.place.server.withLock { $0.server = server } }
+    func connect(to server: HTTPServer) { self.place.server.withLock { $0.server = server } }
 
-    private func server() throws(GRPCStatus) -> GRPCServer {
+    private func server() throws(GRPCStatus) -> HTTPServer {
         guard let server = self.place.server.withLock(\.server) else { throw GRPCStatus(.stopped) }
         return server
     }
@@ -39,7 +39,7 @@ struct OwnCalls: Sendable {
 /// Where the calls' server is. It keeps the server no longer than its owner does.
 private final class ServerPlace: Sendable {
     struct Reference {
-        weak var server: GRPCServer?
+        weak var server: HTTPServer?
     }
 
     let server = Mutex(Reference())

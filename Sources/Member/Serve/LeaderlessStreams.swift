@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 
 /// How long each stream whose client wants a member with a leader has been without one.

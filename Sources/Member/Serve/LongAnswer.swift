@@ -1,5 +1,5 @@
 internal import Bolt
-internal import GRPCServer
+internal import HTTPServer
 internal import Platform
 internal import Store
 

@@ -1,6 +1,6 @@
 internal import Bolt
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import Store
 internal import MemberCore
 

@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import Gateway
 internal import NIOCore
 internal import NIOPosix
@@ -9,9 +9,9 @@ public import MemberCore
 /// A member of a cluster, serving etcd's API. One per data directory.
 public final class MemberServer: Sendable {
     private let mailbox: Mailbox<MemberMessage>
-    let server: GRPCServer
+    let server: HTTPServer
     /// On the metrics URLs and on those for HTTP alone, where there are any.
-    private let metricsServer: HTTPServers?
+    private let metricsServer: SideServers?
     private let group: MultiThreadedEventLoopGroup
     private let ticks: RepeatedTask
     private let transport: PeerTransport
@@ -21,7 +21,7 @@ public final class MemberServer: Sendable {
     public let remarks: [String]
 
     private init(
-        _ mailbox: Mailbox<MemberMessage>, _ server: GRPCServer, _ metricsServer: HTTPServers?,
+        _ mailbox: Mailbox<MemberMessage>, _ server: HTTPServer, _ metricsServer: SideServers?,
         _ group: MultiThreadedEventLoopGroup, _ opened: Opened, _ ticks: RepeatedTask, _ addresses: [String]
     ) {
         (self.mailbox, self.server, self.metricsServer) = (mailbox, server, metricsServer)
@@ -47,7 +47,7 @@ public final class MemberServer: Sendable {
         log: @escaping @Sendable (MemberLogLine) -> Void = { _ in }, onServing: @escaping @Sendable () -> Void = {},
         onEnd: @escaping @Sendable (MemberError) -> Void
     ) async throws -> MemberServer {
-        let security = try MemberSecurity(configuration, disk, clock) { log(MemberLogLine(.warning, $0)) }
+        let security = try ServingSecurity(configuration, disk, clock) { log(MemberLogLine(.warning, $0)) }
         let mailbox = Mailbox<MemberMessage>()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, min(4, System.coreCount / 2)))
         let meter = DiskMeter(clock) { mailbox.send(.noted($0)) }
@@ -60,10 +60,10 @@ public final class MemberServer: Sendable {
             let style = configuration.level < .v36 ? GatewayStyle.first : .second
             http.gateway = MemberGateway(calls: ownCalls, style: style).handle
         }
-        let metricsServer = try HTTPServers(configuration, security, http, group)
+        let metricsServer = try SideServers(configuration, security, http, group)
         http.isElsewhere = !configuration.listenClientHTTPURLs.isEmpty
-        let server = GRPCServer(
-            configuration: try GRPCServerConfiguration(
+        let server = HTTPServer(
+            configuration: try HTTPServerConfiguration(
                 member: configuration, urls: configuration.listenClientURLs, security: security),
             methods: ConcurrencyServices(ownCalls, leader: services.leader).added(to: services.methods), group: group,
             onOpen: {
@@ -74,7 +74,7 @@ public final class MemberServer: Sendable {
         do {
             try await self.checkAddresses(configuration, group)
             let joined = try await ClusterToJoin.find(configuration, disk, PeerClient(dialer: security.dialer, group: group))
-            let opened = try await self.openEngine(
+            let opened = try await self.openThread(
                 configuration, security, joined, metered, clock, services, server, group, log, onEnd)
             do { try await opened.transport.start(configuration.listenPeerURLs) } catch {
                 throw MemberError(.network, "\(configuration.listenPeerURLs.joined(separator: ", ")): \(error)")
@@ -102,16 +102,16 @@ public final class MemberServer: Sendable {
     ) async throws {
         let clients = configuration.listenClientURLs + configuration.listenClientHTTPURLs
         for url in clients + configuration.listenPeerURLs + configuration.listenMetricsURLs {
-            let listening = GRPCServerConfiguration(addresses: [try MemberURL.address(url)])
-            let server = GRPCServer(configuration: listening, methods: MethodTable(), group: group)
+            let listening = HTTPServerConfiguration(addresses: [try MemberURL.address(url)])
+            let server = HTTPServer(configuration: listening, methods: MethodTable(), group: group)
             do { _ = try await server.start() } catch { throw MemberError(.network, "\(url): \(error)") }
             await server.shutdown(grace: .zero)
         }
     }
 
-    private static func openEngine(
-        _ configuration: MemberConfiguration, _ security: MemberSecurity, _ joined: ClusterToJoin?, _ disk: any Disk,
-        _ clock: any WallClock, _ services: MemberServices, _ server: GRPCServer, _ group: any EventLoopGroup,
+    private static func openThread(
+        _ configuration: MemberConfiguration, _ security: ServingSecurity, _ joined: ClusterToJoin?, _ disk: any Disk,
+        _ clock: any WallClock, _ services: MemberServices, _ server: HTTPServer, _ group: any EventLoopGroup,
         _ log: @escaping @Sendable (MemberLogLine) -> Void, _ onEnd: @escaping @Sendable (MemberError) -> Void
     ) async throws -> Opened {
         try await withCheckedContinuation { (opened: CheckedContinuation<Result<Opened, MemberError>, Never>) in
@@ -132,9 +132,9 @@ public final class MemberServer: Sendable {
                         mailbox: services.mailbox, security: security, meter: services.peers)
                     try core.checkHashes(transport)
                     let chronicler = Chronicler(core, isJoining: joined != nil, opening: circumstances.uptime, clock, log)
-                    let engine = MemberEngine(core, services, server, transport, clock, chronicler)
+                    let thread = MemberThread(core, services, server, transport, clock, chronicler)
                     opened.resume(returning: .success(Opened(transport: transport, remarks: remarks)))
-                    if let failure = engine.run() { onEnd(failure) }
+                    if let failure = thread.run() { onEnd(failure) }
                 } catch {
                     opened.resume(returning: .failure(error))
                 }
@@ -168,21 +168,21 @@ public final class MemberServer: Sendable {
 }
 
 /// HTTP apart from gRPC: `/metrics` and `/health` on the metrics URLs, and all that there is on the clients' HTTP URLs.
-private struct HTTPServers {
+private struct SideServers {
     /// Like gRPC's it takes clients once the cluster knows this member.
-    private var clients: GRPCServer?
-    private var metrics: GRPCServer?
+    private var clients: HTTPServer?
+    private var metrics: HTTPServer?
 
     /// Nil where there are no such URLs.
     init?(
-        _ configuration: MemberConfiguration, _ security: MemberSecurity, _ http: MemberHTTP,
+        _ configuration: MemberConfiguration, _ security: ServingSecurity, _ http: MemberHTTP,
         _ group: MultiThreadedEventLoopGroup
     ) throws(MemberError) {
-        func server(_ urls: [String], _ http: MemberHTTP) throws(MemberError) -> GRPCServer? {
+        func server(_ urls: [String], _ http: MemberHTTP) throws(MemberError) -> HTTPServer? {
             guard !urls.isEmpty else { return nil }
-            var listening = try GRPCServerConfiguration(member: configuration, urls: urls, security: security)
+            var listening = try HTTPServerConfiguration(member: configuration, urls: urls, security: security)
             listening.limits.maxConnections = min(256, OpenFiles.limit / 8)
-            return GRPCServer(configuration: listening, methods: MethodTable(), group: group, http1: http.handle)
+            return HTTPServer(configuration: listening, methods: MethodTable(), group: group, http1: http.handle)
         }
         var metrics = http
         metrics.isForMetrics = true
@@ -204,8 +204,8 @@ private struct HTTPServers {
     }
 }
 
-extension GRPCServerConfiguration {
-    fileprivate init(member: MemberConfiguration, urls: [String], security: MemberSecurity) throws(MemberError) {
+extension HTTPServerConfiguration {
+    fileprivate init(member: MemberConfiguration, urls: [String], security: ServingSecurity) throws(MemberError) {
         try self.init(urls: urls, security: security.clients)
         self.limits.maxMessageSize = member.maximumRequestBytes + 512 << 10
         // The JSON gateway's requests have the same values in base64.

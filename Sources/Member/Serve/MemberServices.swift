@@ -1,6 +1,6 @@
 internal import Bolt
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import Platform
 internal import Synchronization
 internal import MemberCore

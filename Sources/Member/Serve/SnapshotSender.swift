@@ -1,7 +1,7 @@
 internal import Bolt
 internal import Digests
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import Platform
 internal import Store
 internal import MemberCore
@@ -34,7 +34,7 @@ final class SnapshotSender: StreamHandler {
     /// Sends it all.
     ///
     /// - Parameter version: The release whose rows the database has, as each part says from 3.6 on.
-    func run(_ snapshot: BoltReadTransaction, version: String, _ server: GRPCServer, _ meter: PeerMeter) {
+    func run(_ snapshot: BoltReadTransaction, version: String, _ server: HTTPServer, _ meter: PeerMeter) {
         let begin = SystemClock().uptime()
         startThread(named: "snapshot") {
             defer {
@@ -60,13 +60,13 @@ final class SnapshotSender: StreamHandler {
         }
     }
 
-    private func end(_ status: GRPCStatus, _ server: GRPCServer) {
+    private func end(_ status: GRPCStatus, _ server: HTTPServer) {
         var last = ReplyBatch()
         last.finish(self.call.id, status)
         server.send(last)
     }
 
-    private func send(_ response: SnapshotResponse, _ server: GRPCServer) {
+    private func send(_ response: SnapshotResponse, _ server: HTTPServer) {
         var batch = ReplyBatch()
         batch.message(self.call, response.encoded())
         server.send(batch)

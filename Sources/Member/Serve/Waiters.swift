@@ -1,4 +1,4 @@
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 
 /// Who waits for an answer of a member's core.

@@ -1,5 +1,5 @@
 internal import Certificates
-internal import GRPCServer
+internal import HTTPServer
 internal import MemberCore
 internal import NIOCore
 internal import NIOPosix
@@ -7,7 +7,7 @@ internal import NIOPosix
 /// Where a member listens, or is reached, as its settings say: `http://HOST:PORT` or `unix://PATH`, and `https:` and `unixs:`
 /// for the same with TLS.
 enum MemberURL {
-    static func address(_ url: String) throws(MemberError) -> GRPCServerConfiguration.Address {
+    static func address(_ url: String) throws(MemberError) -> HTTPServerConfiguration.Address {
         let (scheme, rest) = self.parts(url)
         if scheme == "unix" || scheme == "unixs" { return .unix(path: String(rest)) }
         guard scheme == "http" || scheme == "https" else {
@@ -37,7 +37,7 @@ enum MemberURL {
     }
 }
 
-extension GRPCServerConfiguration {
+extension HTTPServerConfiguration {
     /// - Parameter security: What is spoken on URLs with TLS. Where an address is in a URL without it as well, clients choose.
     init(urls: [String], security: ServerSecurity?) throws(MemberError) {
         var clear: Set<Address> = []

@@ -1,5 +1,5 @@
 internal import Certificates
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOCore
 internal import NIOPosix
 internal import MemberCore
@@ -19,7 +19,7 @@ struct PeerDialer: Sendable {
         to url: String, on loop: any EventLoop, timeout: TimeAmount,
         _ configure: @escaping @Sendable (any Channel) throws -> Void
     ) -> EventLoopFuture<any Channel> {
-        let address: GRPCServerConfiguration.Address
+        let address: HTTPServerConfiguration.Address
         do throws(MemberError) { address = try MemberURL.address(url) } catch { return loop.makeFailedFuture(error) }
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture { try configure(channel) }
@@ -49,7 +49,7 @@ struct PeerDialer: Sendable {
     }
 }
 
-extension GRPCServerConfiguration.Address {
+extension HTTPServerConfiguration.Address {
     /// For which the certificate there must be.
     fileprivate var host: String {
         switch self {

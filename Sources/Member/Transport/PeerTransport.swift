@@ -1,6 +1,6 @@
 internal import Bolt
 internal import EtcdWire
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
@@ -23,7 +23,7 @@ final class PeerTransport: Sendable {
     private let state = Mutex(State())
     private let uploads = Atomic<UInt64>(0)
     private let kept: KeptConnections
-    private let security: MemberSecurity
+    private let security: ServingSecurity
     private let bounds = ConnectionBounds(connections: PeerTransport.maximumConnections, handshakes: 400)
 
     /// From others: each member has a few, and more while its streams are not there.
@@ -40,7 +40,7 @@ final class PeerTransport: Sendable {
 
     init(
         _ configuration: MemberConfiguration, _ identity: MemberIdentity, remotes: [ClusterMember], disk: any Disk,
-        group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: MemberSecurity, meter: PeerMeter
+        group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: ServingSecurity, meter: PeerMeter
     ) {
         guard let version = ReleaseVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
         let endpoint = PeerEndpoint(clusterID: identity.clusterID, memberID: identity.memberID, version: version)
@@ -64,7 +64,7 @@ final class PeerTransport: Sendable {
     func start(_ urls: [String]) async throws {
         var listeners: [any Channel] = []
         do {
-            let listening = try GRPCServerConfiguration(urls: urls, security: self.security.peers)
+            let listening = try HTTPServerConfiguration(urls: urls, security: self.security.peers)
             for address in listening.addresses {
                 listeners.append(try await self.listen(address, listening.security[address]))
             }
@@ -85,7 +85,7 @@ final class PeerTransport: Sendable {
     }
 
     private func listen(
-        _ address: GRPCServerConfiguration.Address, _ security: GRPCServerConfiguration.Security?
+        _ address: HTTPServerConfiguration.Address, _ security: HTTPServerConfiguration.Security?
     ) async throws -> any Channel {
         let (bounds, timeout) = (self.bounds, PeerContext.handshakeTimeout)
         let bootstrap = ServerBootstrap(group: self.group)

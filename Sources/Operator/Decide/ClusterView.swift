@@ -226,7 +226,7 @@ extension StatusResponse {
     /// - Parameters:
     ///   - known: The member as it was last seen.
     ///   - clusterID: The member's own, hexadecimal.
-    func isStranger(at known: MemberStatus?, of clusterID: String?, _ membership: Membership?) -> Bool {
+    func isStranger(at known: MemberStatus?, of clusterID: String?, _ membership: ObservedMembership?) -> Bool {
         guard let clusterID, self.header.clusterID != 0, String(self.header.clusterID, radix: 16) != clusterID,
             let known, !known.id.isEmpty, known.state != .removing
         else { return false }
@@ -234,7 +234,7 @@ extension StatusResponse {
     }
 }
 
-extension Membership {
+extension ObservedMembership {
     /// The entry of the member at a place: the one with the id that the member reports, or last had. The peer URL identifies
     /// only a member that never answered, since it may change.
     func entry(of place: MemberPlace, response: StatusResponse?, previous: MemberStatus?) -> Member? {

@@ -103,7 +103,7 @@ final class DataWatch: Sendable {
     }
 
     /// Whom to ask for which revision: one that all voters have.
-    static func plan(_ observed: ObservedCluster, _ membership: Membership) -> Result<([Voter], Int64), Obstacle> {
+    static func plan(_ observed: ObservedCluster, _ membership: ObservedMembership) -> Result<([Voter], Int64), Obstacle> {
         var (voters, versions, engines) = ([Voter](), Set<String>(), Set<EngineType>())
         for member in membership.members where !member.isLearner {
             let name = member.name.isEmpty ? String(member.id, radix: 16) : member.name

@@ -131,7 +131,7 @@ extension LiveEyes {
     }
 
     /// The member list, from whoever knows it best, to find the leader by. Without one, every member still has its own.
-    private func list(_ observed: ObservedCluster, _ answers: [Answer], _ clusterID: UInt64) async -> Membership? {
+    private func list(_ observed: ObservedCluster, _ answers: [Answer], _ clusterID: UInt64) async -> ObservedMembership? {
         if let own = observed.membership, own.clusterID == clusterID { return own }
         for answer in answers.filter(\.leads) + answers.filter({ $0.status != nil && !$0.leads }) {
             let list = await self.membership(at: answer.endpoint, isCurrent: false)
@@ -162,7 +162,7 @@ extension LiveEyes {
 
     /// Puts together what the members answered.
     private func fill(
-        _ seen: inout AdoptedObservation, from answers: [Answer], _ list: Membership, of cluster: EtcdCluster,
+        _ seen: inout AdoptedObservation, from answers: [Answer], _ list: ObservedMembership, of cluster: EtcdCluster,
         _ observed: ObservedCluster
     ) async {
         let ownTerm = observed.membership == nil ? 0 : observed.leaderTerm(of: list.clusterID)
@@ -214,7 +214,7 @@ extension AdoptedObservation {
 
 extension ObservedCluster {
     /// The members of a list that have no place of ours.
-    fileprivate func others(in membership: Membership, than cluster: EtcdCluster) -> [Member] {
+    fileprivate func others(in membership: ObservedMembership, than cluster: EtcdCluster) -> [Member] {
         let own = self.processes.compactMap { process -> UInt64? in
             let known = cluster.status.members.first { $0.name == process.place.name }
             let status = self.probes.first { $0.name == process.place.name }?.status

@@ -210,7 +210,7 @@ extension LiveEyes {
     }
 
     /// The member list from the leader itself: another member's may be old.
-    private func membership(of observed: ObservedCluster, _ leader: String?) async -> Membership? {
+    private func membership(of observed: ObservedCluster, _ leader: String?) async -> ObservedMembership? {
         guard let leader,
             let place = observed.processes.first(where: { $0.place.name == leader })?.place
         else { return nil }
@@ -218,10 +218,10 @@ extension LiveEyes {
     }
 
     /// - Parameter isCurrent: Whether the list must be what a quorum has agreed on. Else it may be old.
-    func membership(at endpoint: String, isCurrent: Bool = true) async -> Membership? {
+    func membership(at endpoint: String, isCurrent: Bool = true) async -> ObservedMembership? {
         let connection = self.connect([endpoint], timeout: Self.probeTimeout)
         guard let list = try? await connection.memberList(MemberListRequest(linearizable: isCurrent)) else { return nil }
-        return Membership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
+        return ObservedMembership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
     }
 
     /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.

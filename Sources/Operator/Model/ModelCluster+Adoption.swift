@@ -46,7 +46,7 @@ extension ModelCluster {
         else { return nil }
         var seen = AdoptedObservation()
         if self.isQuorate(agreement) {
-            seen.membership = Membership(clusterID: id, members: agreement.entries)
+            seen.membership = ObservedMembership(clusterID: id, members: agreement.entries)
             seen.alarms = agreement.alarms
         } else {
             seen.failure = "no leader gave its member list"

@@ -293,7 +293,7 @@ public struct ModelCluster: Sendable, Hashable {
             if cluster.spec.auth != nil { observed.root = agreement.root }
             observed.root?.failure = self.passwordFailure
             if agreement.users != .forAll {
-                observed.membership = Membership(clusterID: agreement.id, members: agreement.entries)
+                observed.membership = ObservedMembership(clusterID: agreement.id, members: agreement.entries)
                 observed.alarms = agreement.alarms
             }
         }

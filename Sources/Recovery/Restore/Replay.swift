@@ -2,7 +2,7 @@ internal import EtcdWire
 internal import Platform
 
 /// A store over a database file, that applies log entries to it as a member does.
-protocol ReplayEngine: AnyObject {
+protocol Replayer: AnyObject {
     var revision: Int64 { get }
     /// - Parameter content: What the entry says; nil when that cannot be read.
     func apply(_ entry: RaftEntry, _ content: EntryContent?) throws(RecoveryError)
@@ -17,7 +17,7 @@ struct Replay {
     /// Entries after which what was applied is made durable.
     private static let batch = 10_000
 
-    let engine: any ReplayEngine
+    let engine: any Replayer
     let goal: BaseChoice.Goal
     /// The last entry there is.
     let last: UInt64

@@ -4,7 +4,7 @@ internal import Platform
 internal import Store
 
 /// The store as a replay's engine: what members run, over a copy of one's database.
-final class StoreReplay: ReplayEngine {
+final class StoreReplay: Replayer {
     private let path: String
     private let backend: BoltBackend
     private let staleRevokes: StaleRevokes

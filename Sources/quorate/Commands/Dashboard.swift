@@ -1,5 +1,5 @@
 internal import ArgumentParser
-internal import GRPCServer
+internal import HTTPServer
 internal import NIOCore
 internal import NIOPosix
 internal import ServiceLifecycle
@@ -23,8 +23,8 @@ struct Dashboard: ControllerCommand {
 
     func run(in context: Context) async throws {
         let site = DashboardSite(client: context.client)
-        let server = GRPCServer(
-            configuration: GRPCServerConfiguration(addresses: [.tcp(host: "127.0.0.1", port: Int(self.port))]),
+        let server = HTTPServer(
+            configuration: HTTPServerConfiguration(addresses: [.tcp(host: "127.0.0.1", port: Int(self.port))]),
             methods: MethodTable(), group: .singleton,
             http1: { request, respond in Task { respond(await site.respond(to: request)) } })
         let addresses: [SocketAddress]

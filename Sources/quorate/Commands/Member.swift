@@ -2,7 +2,7 @@ internal import ArgumentParser
 #if QUORATE_PLANTED_BUGS
     internal import EtcdWire
 #endif
-internal import GRPCServer
+internal import HTTPServer
 internal import Glibc
 internal import Member
 internal import MemberCore

@@ -1,5 +1,5 @@
 internal import ClusterAPI
-internal import GRPCServer
+internal import HTTPServer
 internal import Glibc
 internal import NIOHTTP1
 internal import Pages

@@ -1,7 +1,7 @@
 internal import AsyncHTTPClient
 internal import FakeKubernetes
 internal import FoundationEssentials
-internal import GRPCServer
+internal import HTTPServer
 internal import Kubernetes
 internal import NIOCore
 internal import NIOHTTP1
@@ -12,7 +12,7 @@ internal import TestSupport
 struct KubernetesServer: Sendable {
     private static let token = "of-this-test"
 
-    private let server: GRPCServer
+    private let server: HTTPServer
     /// `http://10.200.1.1:40123`
     let url: String
 
@@ -21,10 +21,10 @@ struct KubernetesServer: Sendable {
     ///   - services: Where requests to services go: `http://10.200.1.10:7300` for `quorate-system/quorate:7300`.
     init(_ kubernetes: FakeKubernetes, on host: String, services: [String: String]) async throws {
         let desk = Desk(kubernetes: kubernetes, services: services, credentials: "Bearer \(Self.token)")
-        var configuration = GRPCServerConfiguration(addresses: [.tcp(host: host, port: 0)])
+        var configuration = HTTPServerConfiguration(addresses: [.tcp(host: host, port: 0)])
         // What Kubernetes itself takes.
         configuration.limits.maxHTTP1Body = 3 << 20
-        self.server = GRPCServer(
+        self.server = HTTPServer(
             configuration: configuration, methods: MethodTable(), group: .singleton,
             http1: { request, respond in Task { respond(await desk.answer(request)) } })
         guard let port = try await self.server.start().first?.port else { throw TestSupportError("no port on \(host)") }

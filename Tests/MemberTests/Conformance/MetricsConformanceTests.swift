@@ -5,7 +5,7 @@ import Testing
 
 import EtcdAPI
 @testable import EtcdClient
-@testable import GRPCServer
+@testable import HTTPServer
 @testable import Member
 @testable import MemberCore
 

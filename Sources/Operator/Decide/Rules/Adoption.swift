@@ -104,7 +104,7 @@ extension Draft {
         return self.wait("The running cluster is not taken over: \(reason).", for: .seconds(1))
     }
 
-    private mutating func beginAdoption(of wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: Membership) -> Turn {
+    private mutating func beginAdoption(of wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership) -> Turn {
         var adoption = AdoptionStatus(source: wanted)
         adoption.members = seen.members.map { FormerMember($0.entry) }
         adoption.listed = membership.members.map { String($0.id, radix: 16) }
@@ -116,7 +116,7 @@ extension Draft {
     }
 
     /// `3 members (a, b, c) with etcd 3.5.1`
-    private static func words(for seen: AdoptedObservation, _ membership: Membership) -> String {
+    private static func words(for seen: AdoptedObservation, _ membership: ObservedMembership) -> String {
         let count = membership.members.count == 1 ? "one member" : "\(membership.members.count) members"
         let names = membership.members.map { $0.name.isEmpty ? String($0.id, radix: 16) : $0.name }
         let releases = Set(seen.members.compactMap { $0.status?.version }.filter { !$0.isEmpty }).sorted()
@@ -126,7 +126,7 @@ extension Draft {
 
     /// Why members of ours could not join that cluster, or would harm it.
     private func obstacle(
-        to wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: Membership
+        to wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership
     ) -> (reason: String, until: String)? {
         if seen.alarms.contains(where: { $0.alarm == .corrupt }) {
             return ("its members raised the alarm CORRUPT: their data differs", "the alarm is over")

@@ -1,0 +1,72 @@
+internal import NIOCore
+public import NIOHTTP1
+
+/// A request that is not gRPC, on the port that gRPC is served on: over HTTP/1, or over HTTP/2 and told as HTTP/1 would.
+public struct HTTP1Request: Sendable {
+    public var method: HTTPMethod
+    /// Path and query as they came: `/health?exclude=NOSPACE`.
+    public var target: String
+    public var headers: HTTPHeaders
+    /// Nil when it was larger than ``HTTPServerConfiguration/Limits/maxHTTP1Body``.
+    public var body: [UInt8]?
+    /// As ``CallContext/peer``.
+    public var peer: String
+    /// Of the client, while it has not the whole answer.
+    public let departure = Departure()
+
+    public var path: Substring {
+        self.target.prefix { $0 != "?" }
+    }
+}
+
+/// The answer to a request that is not gRPC.
+public struct HTTP1Response: Sendable {
+    public enum Body: Sendable {
+        /// `content-length` is added.
+        case whole([UInt8])
+        /// What a function writes until it returns, in chunks. Its task is cancelled when the client goes or the server shuts
+        /// down. When it throws, the connection is closed, by which the client sees that something is missing.
+        case stream(@Sendable (HTTP1Writer) async throws -> Void)
+    }
+
+    public var status: HTTPResponseStatus
+    public var headers: HTTPHeaders
+    public var body: Body
+
+    public init(_ status: HTTPResponseStatus, headers: HTTPHeaders = [:], body: [UInt8] = []) {
+        (self.status, self.headers, self.body) = (status, headers, .whole(body))
+    }
+
+    public init(_ status: HTTPResponseStatus, _ contentType: String, _ text: String) {
+        self.init(status, headers: ["content-type": contentType], body: Array(text.utf8))
+    }
+
+    public init(
+        _ status: HTTPResponseStatus, headers: HTTPHeaders = [:], stream: @escaping @Sendable (HTTP1Writer) async throws -> Void
+    ) {
+        (self.status, self.headers, self.body) = (status, headers, .stream(stream))
+    }
+}
+
+/// Writes the body of an answer, part by part. Of use until the function that it was given to returns.
+public struct HTTP1Writer: Sendable {
+    let loop: any EventLoop
+    /// Hands a part to the connection, from any thread. The promise is kept when there is room for the next.
+    let send: @Sendable (_ bytes: [UInt8], _ hasRoom: EventLoopPromise<Void>) -> Void
+
+    /// Sends a part, and returns when there is room for the next: a client that does not read is waited for.
+    ///
+    /// - Throws: `CancellationError` when the client is gone, or when the server shuts down and the client does not read.
+    public func write(_ bytes: [UInt8]) async throws {
+        let hasRoom = self.loop.makePromise(of: Void.self)
+        self.send(bytes, hasRoom)
+        try await hasRoom.futureResult.get()
+    }
+}
+
+/// Answers requests that are not gRPC. Runs on the event loop of the connection: `respond` may be called at once, or later from
+/// any thread; once.
+public typealias HTTP1Handler =
+    @Sendable (
+        _ request: HTTP1Request, _ respond: @escaping @Sendable (HTTP1Response) -> Void
+    ) -> Void

@@ -1,0 +1,91 @@
+import HTTPServer
+import NIOCore
+import NIOHTTP1
+import Synchronization
+import TestSupport
+import Testing
+
+@Suite("A crowded server", .serialized)
+struct CrowdedTests {
+    private static let watch = "GET /watch HTTP/1.1\r\n\r\n"
+
+    private func read(_ client: RawClient, until end: String) -> String {
+        var answer = ""
+        while !answer.contains(end), !client.isClosed { answer += String(decoding: client.receive(), as: UTF8.self) }
+        return answer
+    }
+
+    /// Streams say "begun", and "news" once there is some.
+    private func run(
+        unix: String? = nil, _ body: (_ live: LiveServer, _ port: Int, _ tell: () -> Void) async throws -> Void
+    ) async throws {
+        let hasNews = Atomic(false)
+        let http1: HTTP1Handler = { request, respond in
+            guard request.path == "/watch" else { return respond(HTTP1Response(.ok, "text/plain", "served")) }
+            respond(
+                HTTP1Response(.ok) { writer in
+                    try await writer.write(Array("begun".utf8))
+                    while !hasNews.load(ordering: .relaxed) { try await Task.sleep(for: .milliseconds(10)) }
+                    try await writer.write(Array("news".utf8))
+                })
+        }
+        var limits = HTTPServerConfiguration.Limits()
+        limits.maxConnections = 8
+        try await LiveServer.run(limits, unix: unix, http1: http1) { live, port in
+            try await body(live, port) { hasNews.store(true, ordering: .relaxed) }
+        }
+    }
+
+    @Test(
+        "Idle connections keep nobody out and take no more files, and a silent watch survives them", arguments: [false, true])
+    func idle(isUnix: Bool) async throws {
+        let directory = try TemporaryDirectory()
+        let path = isUnix ? "\(directory.path)/socket" : nil
+        try await self.run(unix: path) { live, port, tell in
+            func connect() throws -> RawClient {
+                if let path { try RawClient(unix: path, greets: false) } else { try RawClient(port: port, greets: false) }
+            }
+            let watcher = try connect()
+            watcher.send(Array(Self.watch.utf8))
+            #expect(self.read(watcher, until: "begun").contains("200 OK"))
+            var crowd: [RawClient] = []
+            for number in 0..<40 {
+                crowd.append(try connect())
+                // Some say nothing, some have been served, some speak gRPC.
+                if number % 3 == 1 {
+                    crowd[number].send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
+                    #expect(self.read(crowd[number], until: "served").contains("200 OK"))
+                } else if number % 3 == 2 {
+                    #expect(crowd[number].send(Client.hello))
+                    #expect(crowd[number].call("/test.Live/Echo", [1]).messages == [[1]])
+                }
+            }
+            try await poll(within: .seconds(5), "the others are closed") { live.server.connectionCount <= 8 ? () : nil }
+            tell()
+            #expect(self.read(watcher, until: "news").contains("news"))
+            withExtendedLifetime(crowd) {}
+        }
+    }
+
+    @Test("Where all connections are in use, who comes is told so at once, over HTTP/1 and over HTTP/2")
+    func busy() async throws {
+        try await self.run { _, port, tell in
+            var watchers: [RawClient] = []
+            for _ in 0..<7 {
+                let watcher = try RawClient(port: port, greets: false)
+                watcher.send(Array(Self.watch.utf8))
+                #expect(self.read(watcher, until: "begun").contains("200 OK"))
+                watchers.append(watcher)
+            }
+            let reason = "too many connections from 127.0.0.1: all 7 are in use"
+            let late = try RawClient(port: port, greets: false)
+            late.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
+            let answer = self.read(late, until: "never")
+            #expect(answer.hasPrefix("HTTP/1.1 429") && answer.contains(reason), "\(answer)")
+            let last = try RawClient(port: port).frames { $0.type == 7 }.last
+            #expect(last.map { String(decoding: $0.payload.dropFirst(8), as: UTF8.self).hasPrefix(reason) } == true)
+            tell()
+            for watcher in watchers { #expect(self.read(watcher, until: "news").contains("news")) }
+        }
+    }
+}
