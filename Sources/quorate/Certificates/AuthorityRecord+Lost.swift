@@ -7,9 +7,6 @@ internal import Platform
 // trust a new authority too.
 
 extension AuthorityRecord {
-    /// Whether certificates are still by an authority whose key is lost.
-    var isKeyLost: Bool { self.authorities.last { $0.signsSince != nil }?.key.isEmpty == true }
-
     /// The authority that can issue: the one that signs, or the one that is to follow it if its key is lost.
     var issuerIndex: Int? {
         self.isKeyLost

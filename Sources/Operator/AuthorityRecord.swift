@@ -1,23 +1,27 @@
 internal import ClusterAPI
 internal import FoundationEssentials
-internal import Reconcile
+public import Reconcile
 
 /// A cluster's certificate authorities as they lie in the controller's store, under `/quorate.dev/authorities/NAMESPACE/NAME`.
 /// The API does not serve them.
-struct AuthorityRecord: StoredObject {
-    static let keyPrefix = ObjectKey.prefix(plural: "authorities")
+public struct AuthorityRecord: StoredObject {
+    public static let keyPrefix = ObjectKey.prefix(plural: "authorities")
 
-    struct Entry: Codable, Sendable {
+    public struct Entry: Codable, Sendable {
         /// PEM.
-        var certificate: String
+        public var certificate: String
         /// Encrypted; empty where it is lost.
-        var key: [UInt8]
+        public var key: [UInt8]
         /// Seconds since 1970; nil while members only learn to trust it.
-        var signsSince: Int64?
+        public var signsSince: Int64?
         /// When the last certificate ends that it issued to a client.
-        var neededUntil: Int64?
+        public var neededUntil: Int64?
         /// Whether it came with a cluster that was adopted; nil for those that the controller made.
-        var isAdopted: Bool?
+        public var isAdopted: Bool?
+
+        public init(certificate: String, key: [UInt8], signsSince: Int64? = nil, neededUntil: Int64? = nil, isAdopted: Bool? = nil) {
+            (self.certificate, self.key, self.signsSince, self.neededUntil, self.isAdopted) = (certificate, key, signsSince, neededUntil, isAdopted)
+        }
     }
 
     private struct Contents: Codable {
@@ -29,24 +33,27 @@ struct AuthorityRecord: StoredObject {
     }
 
     /// `default/orders`
-    var cluster: String
+    public var cluster: String
     /// Oldest first.
-    var authorities: [Entry] = []
+    public var authorities: [Entry] = []
     /// Of etcd's user root, newest first; encrypted.
-    var passwords: [[UInt8]] = []
+    public var passwords: [[UInt8]] = []
     /// What the controller shows members while the key of their authority is lost: a certificate and its key, encrypted.
-    var identity: [UInt8]?
+    public var identity: [UInt8]?
     /// Of the machines' authority, where it was taken over: see ``AgentIssuer/earlierTerm()``.
-    var earlierTerm: Int64?
-    var modRevision: Int64 = 0
+    public var earlierTerm: Int64?
+    public var modRevision: Int64 = 0
 
-    var storeKey: String { Self.keyPrefix + self.cluster }
+    public var storeKey: String { Self.keyPrefix + self.cluster }
 
-    init(cluster: String) {
+    /// Whether certificates are still by an authority whose key is lost.
+    public var isKeyLost: Bool { self.authorities.last { $0.signsSince != nil }?.key.isEmpty == true }
+
+    public init(cluster: String) {
         self.cluster = cluster
     }
 
-    init(stored value: [UInt8], modRevision: Int64) throws {
+    public init(stored value: [UInt8], modRevision: Int64) throws {
         let contents = try JSONDecoder().decode(Contents.self, from: Data(value))
         (self.cluster, self.authorities, self.modRevision) = (contents.cluster, contents.authorities, modRevision)
         (self.passwords, self.identity) = (contents.passwords ?? [], contents.identity)
@@ -59,7 +66,7 @@ struct AuthorityRecord: StoredObject {
             identity: self.isKeyLost ? self.identity : nil, earlierTerm: self.earlierTerm)
     }
 
-    func storedBytes() -> [UInt8] {
+    public func storedBytes() -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         guard let data = try? encoder.encode(self.contents) else {
