@@ -21,12 +21,12 @@ public struct AgentIdentity: Sendable {
 
     /// Where this machine is reached, as its controller knows it; nil while it has not joined.
     public func host(on disk: any Disk) throws(RuntimeError) -> String? {
-        try onDisk { () throws(DiskError) in try disk.contents(of: self.hostFile) }.map { String(decoding: $0, as: UTF8.self) }
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.hostFile) }.map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// Which machine this is, whatever its name and address: an id that is made with the directory of its members.
     func machine(on disk: any Disk) throws(RuntimeError) -> String {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             if let id = try disk.contents(of: self.machineFile), !id.isEmpty { return String(decoding: id, as: UTF8.self) }
             let id = String(UInt64.random(in: .min ... .max), radix: 36) + String(UInt64.random(in: .min ... .max), radix: 36)
             try disk.makeDirectory(self.directory)
@@ -37,7 +37,7 @@ public struct AgentIdentity: Sendable {
 
     /// Keeps what a controller gave the machine. The last file says that all are there.
     func store(_ admission: JoinAnswer, key: KeyPair, on disk: any Disk) throws(RuntimeError) {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try disk.makeDirectory(self.directory)
             // Terms of other controllers say nothing to this one's.
             try disk.removeTree("\(self.directory)/term")
@@ -61,7 +61,7 @@ public struct AgentIdentity: Sendable {
         let mine = try self.files(on: disk)
         let isKnown = mine?.authority == theirs.authority
         if let mine, isKnown, mine.issued >= theirs.issued { return .kept }
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try disk.makeDirectory(self.directory)
             if !isKnown { try disk.removeTree("\(self.directory)/term") }
             try disk.replace(self.keyFile, with: theirs.key)
@@ -86,7 +86,7 @@ public struct AgentIdentity: Sendable {
 
     /// Nil where one is missing or damaged, and where they changed while they were read.
     private func files(on disk: any Disk) throws(RuntimeError) -> Files? {
-        let (certificate, key, authority, again) = try onDisk { () throws(DiskError) in
+        let (certificate, key, authority, again) = try RuntimeError.onDisk { () throws(DiskError) in
             (
                 try disk.contents(of: self.certificateFile), try disk.contents(of: self.keyFile),
                 try disk.contents(of: self.authorityFile), try disk.contents(of: self.certificateFile)
@@ -102,12 +102,12 @@ public struct AgentIdentity: Sendable {
 
     /// New connections use it at once.
     func replaceCertificate(_ certificate: String, on disk: any Disk) throws(RuntimeError) {
-        try onDisk { () throws(DiskError) in try disk.replace(self.certificateFile, with: Array(certificate.utf8)) }
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.certificateFile, with: Array(certificate.utf8)) }
     }
 
     /// The public key, PEM, and when the certificate ends.
     func facts(on disk: any Disk) throws(RuntimeError) -> (publicKey: String, ends: Timestamp) {
-        let (key, certificate) = try onDisk { () throws(DiskError) in
+        let (key, certificate) = try RuntimeError.onDisk { () throws(DiskError) in
             (try disk.contents(of: self.keyFile) ?? [], try disk.contents(of: self.certificateFile) ?? [])
         }
         guard let pair = KeyPair(privateKey: String(decoding: key, as: UTF8.self)),
@@ -122,9 +122,5 @@ public struct AgentIdentity: Sendable {
         var rules = ServerSecurity.Rules(files: files, requiresCertificate: true)
         rules.allowedNames = [Self.controllerName]
         return try ServerSecurity(rules, disk: RealDisk(), log: log)
-    }
-
-    private func onDisk<Value>(_ call: () throws(DiskError) -> Value) throws(RuntimeError) -> Value {
-        do throws(DiskError) { return try call() } catch { throw RuntimeError(.disk, error.description) }
     }
 }

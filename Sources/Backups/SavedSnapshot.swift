@@ -97,13 +97,6 @@ func sha256(_ bytes: some Sequence<UInt8>) -> String {
     hexadecimal(SHA256.hash(Array(bytes)))
 }
 
-func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
-    let digits = Array("0123456789abcdef".utf8)
-    var text: [UInt8] = []
-    for byte in bytes { text += [digits[Int(byte >> 4)], digits[Int(byte & 15)]] }
-    return String(decoding: text, as: UTF8.self)
-}
-
 extension BackupError {
     public init(_ error: DiskError) {
         self.init(error.isStoreAway ? .unavailable : .disk, error.description)

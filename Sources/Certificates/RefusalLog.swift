@@ -29,7 +29,7 @@ public final class RefusalLog: Sendable {
             if !isSaid { state.unsaid += 1 }
             return (isSaid, unsaid)
         }
-        if unsaid > 0 { self.log("it was so \(unsaid) times more, of which this log does not tell one by one") }
+        if unsaid > 0 { self.log("\(unsaid) more \(unsaid == 1 ? "refusal" : "refusals") not shown") }
         if isSaid { self.log(text) }
     }
 }

@@ -133,25 +133,25 @@ private struct Place {
     var snapshots: SnapshotFiles { SnapshotFiles("\(self.directory)/member/snap", disk: self.disk) }
 
     func lock() throws(WALError) -> any DiskFile {
-        let lock = try onDisk { () throws(DiskError) in
+        let lock = try WALError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(self.snapshots.directory)
             return try self.disk.open("\(self.directory)/lock", .create)
         }
-        guard try onDisk({ () throws(DiskError) in try lock.tryLock() }) else {
+        guard try WALError.onDisk({ () throws(DiskError) in try lock.tryLock() }) else {
             throw WALError(.locked, self.directory, "the store is in use by another process")
         }
         return lock
     }
 
     func isThere(_ path: String) throws(WALError) -> Bool {
-        try onDisk { () throws(DiskError) in try self.disk.stat(path) != nil }
+        try WALError.onDisk { () throws(DiskError) in try self.disk.stat(path) != nil }
     }
 
     /// Clears away what a crash left of a database that was being rewritten.
     func removeCopy() throws(WALError) {
         let copy = self.database + BoltCopy.suffix
         guard try self.isThere(copy) else { return }
-        try onDisk { () throws(DiskError) in try self.disk.remove(copy) }
+        try WALError.onDisk { () throws(DiskError) in try self.disk.remove(copy) }
     }
 
     /// A directory without a log may have nothing that a log once spoke of.

@@ -179,7 +179,7 @@ struct StoreCore: ~Copyable {
         do throws(DatabaseError) { try self.database.close() } catch { throw EmbeddedStoreError(error) }
         do throws(WALError) {
             try log.close()
-            try onDisk { () throws(DiskError) in try lock.close() }
+            try WALError.onDisk { () throws(DiskError) in try lock.close() }
         } catch {
             throw EmbeddedStoreError(error)
         }
@@ -192,13 +192,5 @@ struct StoreCore: ~Copyable {
     /// Reads, and changes that are not of the log (watches, renewals of leases).
     mutating func withStore<Value>(_ body: (inout Store) -> Value) -> Value {
         body(&self.store)
-    }
-}
-
-func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(WALError) -> Value {
-    do throws(DiskError) {
-        return try body()
-    } catch {
-        throw WALError(.disk, error.path, "\(error.operation): \(error.reason)")
     }
 }

@@ -44,7 +44,7 @@ public struct KineFile: Sendable, Hashable {
         to target: String, disk: any Disk, progress: (Int64, Int64) -> Void = { _, _ in }
     ) throws(KineTableError) -> [String] {
         let before = try self.look(disk)
-        let hasIndex = try onDisk { () throws(DiskError) in try disk.stat(self.index) != nil }
+        let hasIndex = try KineTableError.onDisk { () throws(DiskError) in try disk.stat(self.index) != nil }
         if before[1] == nil, hasIndex {
             throw KineTableError(
                 .damaged, self.path,
@@ -55,7 +55,7 @@ public struct KineFile: Sendable, Hashable {
         var done: Int64 = 0
         for (info, suffix) in zip(before, ["", "-wal", "-journal"]) {
             guard let info else { continue }
-            try onDisk { () throws(DiskError) in
+            try KineTableError.onDisk { () throws(DiskError) in
                 try Self.copy(self.path + suffix, info.size, to: target + suffix, disk) { count in
                     done += count
                     progress(done, total)
@@ -67,13 +67,13 @@ public struct KineFile: Sendable, Hashable {
                 .inUse, self.path, "it was written to while it was read; stop K3s, or whatever writes to it, and try again")
         }
         // Format: SQLite, "Database File Format", 1.3.3: the version of those who read it, 2 with a log.
-        let version = try onDisk { () throws(DiskError) in try Self.beginning(of: self.path, 20, disk).last }
+        let version = try KineTableError.onDisk { () throws(DiskError) in try Self.beginning(of: self.path, 20, disk).last }
         guard before[1] == nil, version == 2 else { return [] }
         return ["there is no \(self.log): that is right where K3s has closed the file; else what was written last is missing"]
     }
 
     private func look(_ disk: any Disk) throws(KineTableError) -> [FileInfo?] {
-        try onDisk { () throws(DiskError) in
+        try KineTableError.onDisk { () throws(DiskError) in
             [try disk.stat(self.path), try disk.stat(self.log), try disk.stat(self.journal)]
         }
     }
@@ -95,9 +95,4 @@ public struct KineFile: Sendable, Hashable {
             progress(Int64(bytes.count))
         }
     }
-}
-
-/// Runs file operations with their errors as those of a table.
-private func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(KineTableError) -> Value {
-    do throws(DiskError) { return try body() } catch { throw KineTableError(error) }
 }

@@ -1,7 +1,7 @@
 public import Platform
 
 /// Why a file is not read as kine's table.
-public struct KineTableError: Error, Hashable, CustomStringConvertible {
+public struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
     public enum Code: String, Sendable, Hashable {
         /// It is SQLite's, but has no table as kine's.
         case otherSchema
@@ -24,7 +24,7 @@ public struct KineTableError: Error, Hashable, CustomStringConvertible {
         (self.code, self.file, self.what) = (code, file, what)
     }
 
-    init(_ error: DiskError) {
+    public init(_ error: DiskError) {
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.cause = error
     }

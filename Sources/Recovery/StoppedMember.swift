@@ -135,7 +135,7 @@ public struct StoppedMember {
     private static func read(
         _ file: DatabaseFile, _ disk: any Disk
     ) throws(RecoveryError) -> (index: UInt64, rows: ClusterRows) {
-        let opened = try onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
         defer { try? opened.close() }
         var findings = FindingLog()
         let (index, rows) = try inDatabase { () throws(BoltError) in

@@ -140,7 +140,7 @@ extension ProcessRuntime {
         let native = self.nativePrograms
         var found: [String] = []
         for path in self.programs(for: choice) {
-            let info = try onDisk { () throws(DiskError) in try self.disk.stat(path) }
+            let info = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.stat(path) }
             guard let info, !info.isDirectory else { continue }
             do {
                 let version = try await self.version(of: ProgramFile(path: path, info: info), as: choice)

@@ -65,7 +65,7 @@ struct MemberDirectory: Hashable, Sendable {
 
     /// Nil when it has no place here.
     func record(on disk: any Disk) throws(RuntimeError) -> MemberRecord? {
-        let bytes = try onDisk { () throws(DiskError) in try disk.contents(of: self.placeFile) }
+        let bytes = try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.placeFile) }
         guard let bytes else { return nil }
         do {
             return try JSONDecoder().decode(MemberRecord.self, from: Data(bytes))
@@ -83,13 +83,13 @@ struct MemberDirectory: Hashable, Sendable {
         } catch {
             throw RuntimeError(.other, "\(self.placeFile): \(error)")
         }
-        try onDisk { () throws(DiskError) in try disk.replace(self.placeFile, with: bytes) }
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.placeFile, with: bytes) }
     }
 
     /// The state of the data directory now.
     /// - Parameter ran: Whether the member had data before.
     func dataState(ran: Bool, on disk: any Disk) throws(RuntimeError) -> DataState {
-        let isPresent = try onDisk { () throws(DiskError) in
+        let isPresent = try RuntimeError.onDisk { () throws(DiskError) in
             guard try disk.stat(self.database) != nil else { return false }
             return try !self.segments(on: disk).isEmpty
         }
@@ -98,7 +98,7 @@ struct MemberDirectory: Hashable, Sendable {
 
     /// Whether nothing at all is in the data directory.
     func isEmpty(on disk: any Disk) throws(RuntimeError) -> Bool {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             guard try disk.stat(self.data) != nil else { return true }
             return try disk.list(self.data).isEmpty
         }
@@ -107,7 +107,7 @@ struct MemberDirectory: Hashable, Sendable {
     /// Whether a process holds etcd's own lock on the newest segment of the write-ahead log. `/proc` may not show that process,
     /// since it runs in another container or was started with another spelling of the path.
     func isLocked(on disk: any Disk) throws(RuntimeError) -> Bool {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             guard let newest = try self.segments(on: disk).last else { return false }
             let file = try disk.open(self.writeAheadLog + "/" + newest, .readWrite)
             let isFree = try file.tryLock()

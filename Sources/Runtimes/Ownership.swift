@@ -150,7 +150,7 @@ extension ProcessRuntime {
             guard var record = try directory.record(on: self.disk) else { continue }
             record.owner?.uid = nil
             try directory.write(record, on: self.disk)
-            try onDisk { () throws(DiskError) in try lock.close() }
+            try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         }
         try self.removeRecord(of: cluster)
     }

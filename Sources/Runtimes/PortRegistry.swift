@@ -14,11 +14,11 @@ struct PortRegistry: Sendable {
 
     /// Nil while another process holds it. Closing it releases the lock.
     func tryLock() throws(RuntimeError) -> (any DiskFile)? {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(self.directory)
         }
         try requireOwn(self.directory)
-        return try onDisk { () throws(DiskError) in
+        return try RuntimeError.onDisk { () throws(DiskError) in
             let file = try self.disk.open(self.directory + "/lock", .create)
             guard try file.tryLock() else {
                 try file.close()
@@ -60,13 +60,13 @@ struct PortRegistry: Sendable {
     func free(_ record: MemberRecord, of member: MemberDirectory) throws(RuntimeError) {
         for port in [record.clientPort, record.peerPort] {
             guard try self.owner(of: port) == Owner(record, member) else { continue }
-            try onDisk { () throws(DiskError) in try self.disk.removeTree(self.file(of: port)) }
+            try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(self.file(of: port)) }
         }
     }
 
     /// The directories of all clusters that have members on this machine, as far as the machine was not restarted since.
     func clusterDirectories() throws(RuntimeError) -> Set<String> {
-        let names = try onDisk { () throws(DiskError) in
+        let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(self.directory) == nil ? [] : try self.disk.list(self.directory)
         }
         var directories: Set<String> = []
@@ -111,13 +111,13 @@ struct PortRegistry: Sendable {
         guard let owner = try self.owner(of: port)?.member, owner != member else { return true }
         // An unreadable reservation does not prove that the port is free.
         guard let record = try? owner.record(on: self.disk) else {
-            return try onDisk { () throws(DiskError) in try self.disk.stat(owner.placeFile) } == nil
+            return try RuntimeError.onDisk { () throws(DiskError) in try self.disk.stat(owner.placeFile) } == nil
         }
         return record.clientPort != port && record.peerPort != port
     }
 
     private func owner(of port: Int) throws(RuntimeError) -> Owner? {
-        let text = try onDisk { () throws(DiskError) in try self.disk.contents(of: self.file(of: port), limit: 8192) }
+        let text = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.contents(of: self.file(of: port), limit: 8192) }
         let lines = (text ?? []).split(separator: UInt8(ascii: "\n"), maxSplits: 1).map { String(decoding: $0, as: UTF8.self) }
         // A reservation that names no place is void.
         guard let path = lines.first, path.hasPrefix("/"), !path.utf8.contains(0) else { return nil }
@@ -125,7 +125,7 @@ struct PortRegistry: Sendable {
     }
 
     private func write(_ port: Int, _ owner: Owner) throws(RuntimeError) {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             // Create the file anew, so that nothing is written through a link that someone put there.
             try self.disk.removeTree(self.file(of: port))
             let file = try self.disk.open(self.file(of: port), .createNew)

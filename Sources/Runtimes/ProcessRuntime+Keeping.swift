@@ -42,7 +42,7 @@ extension ProcessRuntime {
     }
 
     private func places(below directory: String) throws(RuntimeError) -> [(member: String, place: MemberDirectory)] {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             guard try self.disk.stat(directory) != nil else { return [] }
             var places: [(String, MemberDirectory)] = []
             for cluster in try self.disk.list(directory).map({ "\(directory)/\($0)" })

@@ -15,7 +15,7 @@ extension ProcessRuntime {
                 // Check again: another process may have made the place while it held the lock.
                 var record = try self.record(in: directory, of: cluster)
                 if record == nil { record = try self.makePlace(for: member, in: directory, of: cluster, security) }
-                try onDisk { () throws(DiskError) in try lock.close() }
+                try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
                 guard let record else { continue }
                 return record.place(in: directory)
             }
@@ -36,7 +36,7 @@ extension ProcessRuntime {
         if try !directory.isEmpty(on: self.disk) {
             _ = try self.moveAside(directory, name: "\(member)-unknown", of: cluster)
         }
-        try onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.path) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.path) }
         let ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
         let doors = self.settings.doors
         var record = MemberRecord(
@@ -64,7 +64,7 @@ extension ProcessRuntime {
             throw RuntimeError(
                 .refused, "\(member) needs a certificate, and the key of the authority is lost: replace that authority first")
         }
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(directory.certificates)
             // A process that is to use the new certificates must find the authorities that come with them.
             let files = [
@@ -75,12 +75,12 @@ extension ProcessRuntime {
         }
         record.certificates = certificates.mark
         try directory.write(record, on: self.disk)
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
     public func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
         let directory = try cluster.memberDirectory(member)
-        guard try onDisk({ () throws(DiskError) in try self.disk.stat(directory.path) }) != nil else { return nil }
+        guard try RuntimeError.onDisk({ () throws(DiskError) in try self.disk.stat(directory.path) }) != nil else { return nil }
         _ = try self.record(in: directory, of: cluster)
         let lock = try await self.lock(directory)
         guard try self.table.scan(for: [directory.data]).isEmpty else {
@@ -90,7 +90,7 @@ extension ProcessRuntime {
         let record = try self.record(in: directory, of: cluster)
         let path = try self.moveAside(directory, name: "\(member)-\(safe)", of: cluster)
         if let record { try self.registry?.free(record, of: directory) }
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         self.forget(directory)
         return path
     }
@@ -101,7 +101,7 @@ extension ProcessRuntime {
     ) throws(RuntimeError) -> String {
         let removed = try cluster.removedDirectory()
         let time = self.clock.now().description.filter { $0 != "-" && $0 != ":" }
-        return try onDisk { () throws(DiskError) in
+        return try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(removed)
             let base = "\(removed)/\(name)-\(time)"
             var path = base
@@ -129,7 +129,7 @@ extension ProcessRuntime {
         let path = try cluster.directory()
         let removed = try cluster.removedDirectory()
         let moved = try self.movedAside(of: cluster)
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             guard try self.disk.stat(path) != nil else { return }
             for path in moved { try self.disk.removeTree(path) }
             if try self.disk.stat(removed) != nil, try self.disk.list(removed).isEmpty { try self.disk.remove(removed) }
@@ -141,7 +141,7 @@ extension ProcessRuntime {
     /// What was moved aside of this cluster.
     private func movedAside(of cluster: ClusterPlace) throws(RuntimeError) -> [String] {
         let removed = try cluster.removedDirectory()
-        let names = try onDisk { () throws(DiskError) in
+        let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed)
         }
         var paths: [String] = []
@@ -170,7 +170,7 @@ extension ProcessRuntime {
     }
 
     private func tryLock(_ directory: MemberDirectory) throws(RuntimeError) -> (any DiskFile)? {
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             let file = try self.disk.open(directory.path + "/lock", .create)
             return try file.tryLock() ? file : nil
         }
@@ -181,7 +181,7 @@ extension ProcessRuntime {
         guard let lock = try self.tryLock(directory), var record = try directory.record(on: self.disk) else { return }
         change(&record)
         try directory.write(record, on: self.disk)
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
     // MARK: - Data that others write
@@ -207,7 +207,7 @@ extension ProcessRuntime {
         }
         if try self.holds(origin, directory, record) { return }
         try self.refuseUnlessEmpty(directory, member)
-        try onDisk { () throws(DiskError) in try self.disk.syncTree(written) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.syncTree(written) }
         let lock = try await self.lock(directory)
         try self.refuseUnlessEmpty(directory, member)
         guard var current = try directory.record(on: self.disk) else {
@@ -216,13 +216,13 @@ extension ProcessRuntime {
         // Write the record first, so that it always describes the data in place.
         (current.origin, current.originReport, current.stopped) = (origin, report, true)
         try directory.write(current, on: self.disk)
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.rename(written, to: directory.data)
             try self.disk.syncDirectory(directory.path)
         }
         current.ran = true
         try directory.write(current, on: self.disk)
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
     /// Whether a member has data of this origin, so that there is nothing to fill.
@@ -250,7 +250,7 @@ extension ProcessRuntime {
     /// An unused path beside the data directory. Removes what an earlier attempt left.
     private func makeRoom(in directory: MemberDirectory) throws(RuntimeError) -> String {
         let prefix = "restore-"
-        return try onDisk { () throws(DiskError) in
+        return try RuntimeError.onDisk { () throws(DiskError) in
             for name in try self.disk.list(directory.path) where name.hasPrefix(prefix) {
                 try self.disk.removeTree(directory.path + "/" + name)
             }

@@ -12,7 +12,7 @@ extension ProcessRuntime {
         guard found?.uid == cluster.uid || places.contains(where: { $0.owner?.uid == cluster.uid }) else { return }
         // Clusters of earlier versions may share a directory: the first one that has members there keeps its record.
         if let found, found.uid != cluster.uid, places.contains(where: { $0.owner?.uid == found.uid }) { return }
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.replace("\(directory)/\(ClusterRecord.fileName)", with: record.fileBytes)
         }
     }
@@ -21,7 +21,7 @@ extension ProcessRuntime {
         var candidates = Set(try self.registry?.clusterDirectories() ?? [])
         for directory in directories {
             candidates.insert(directory)
-            try onDisk { () throws(DiskError) in
+            try RuntimeError.onDisk { () throws(DiskError) in
                 guard try self.disk.stat(directory)?.isDirectory == true else { return }
                 candidates.formUnion(try self.disk.list(directory).map { "\(directory)/\($0)" })
             }
@@ -31,7 +31,7 @@ extension ProcessRuntime {
             // What cannot be read here may be another user's.
             guard let record = try? self.clusterRecord(in: directory) else { continue }
             var kept = KeptRecord(record: record, path: "\(directory)/\(ClusterRecord.fileName)")
-            let names = try onDisk { () throws(DiskError) in try self.disk.list(directory) }
+            let names = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.list(directory) }
             let places = names.filter { $0 != removedName }.map { MemberDirectory(path: "\(directory)/\($0)") }
             let own = places.filter { (try? $0.record(on: self.disk))?.owner?.uid == record.uid }
             let running = try self.processes(on: own.map(\.data))
@@ -57,7 +57,7 @@ extension ProcessRuntime {
     func removeRecord(of cluster: ClusterPlace) throws(RuntimeError) {
         let directory = try cluster.directory()
         guard try self.clusterRecord(in: directory)?.uid == cluster.uid else { return }
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.remove("\(directory)/\(ClusterRecord.fileName)")
             try self.disk.syncDirectory(directory)
         }
@@ -75,7 +75,7 @@ extension ProcessRuntime {
     /// Nil where there is none, or a damaged one, which the next replaces.
     private func clusterRecord(in directory: String) throws(RuntimeError) -> ClusterRecord? {
         let path = "\(directory)/\(ClusterRecord.fileName)"
-        let bytes = try onDisk { () throws(DiskError) in try self.disk.contents(of: path, limit: 16 << 20) }
+        let bytes = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.contents(of: path, limit: 16 << 20) }
         return bytes.flatMap { try? ClusterRecord(file: $0) }
     }
 }

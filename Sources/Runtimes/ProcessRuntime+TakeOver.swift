@@ -98,7 +98,7 @@ extension ProcessRuntime {
         guard !process.clientURLs.isEmpty, !process.peerURLs.isEmpty, !addresses.contains(nil) else {
             return "\(process.name) has a URL without host and port: each should be like http://10.0.0.5:2379"
         }
-        let names = try onDisk { () throws(DiskError) in
+        let names = try RuntimeError.onDisk { () throws(DiskError) in
             let log = process.dataDirectory + "/member/wal"
             return try self.disk.stat(log) == nil ? [] : try self.disk.list(log)
         }
@@ -169,18 +169,18 @@ extension ProcessRuntime {
         try directory.write(record, on: self.disk)
         // The next look does it where this cannot.
         try? registry.renew(record, of: directory)
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         return record.place(in: directory)
     }
 
     /// Gives a place the link to data that stays where it is. Whoever finds the link and no record goes on from there.
     private func point(_ directory: MemberDirectory, to data: String) throws(RuntimeError) {
         if readLink(directory.data) != nil, linkTarget(directory.data) == data { return }
-        try onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.path) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.path) }
         guard try directory.isEmpty(on: self.disk), readLink(directory.data) == nil else {
             throw RuntimeError(.refused, "\(directory.data) holds other data: move \(directory.path) away")
         }
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             if try self.disk.stat(directory.data) != nil { try self.disk.remove(directory.data) }
             try self.disk.link(directory.data, to: data)
             try self.disk.syncDirectory(directory.path)

@@ -151,7 +151,7 @@ public actor ProcessRuntime: Runtime {
     /// Every place in a cluster's directory, whosever it is.
     func allPlaces(of cluster: ClusterPlace) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
         let path = try cluster.directory()
-        let names = try onDisk { () throws(DiskError) in try self.disk.stat(path) == nil ? [] : self.disk.list(path) }
+        let names = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.stat(path) == nil ? [] : self.disk.list(path) }
         var places: [(MemberDirectory, MemberRecord)] = []
         for name in names {
             guard let directory = try? cluster.memberDirectory(name), let record = try directory.record(on: self.disk)
@@ -288,7 +288,7 @@ public actor ProcessRuntime: Runtime {
             environment: memberEnvironment(self.environment, engine: engine), directory: directory.path,
             output: .file(directory.log))
         let words = ([engine.path] + command.arguments).joined(separator: " ")
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.log(of: directory).rotate()
             try self.log(of: directory).announce(words, at: self.clock.now())
         }
@@ -303,7 +303,7 @@ public actor ProcessRuntime: Runtime {
                 .startFailed,
                 "\(engine.path) runs, but could not be found again: members of type Etcd must run under the name etcd")
         }
-        try onDisk { () throws(DiskError) in try lock.close() }
+        try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         return try await self.watchStart(in: directory, hadData: data == .present)
     }
 
@@ -382,7 +382,7 @@ public actor ProcessRuntime: Runtime {
         if try !registry.holds(record, of: directory) {
             guard let lock = try registry.tryLock() else { return }
             try registry.renew(record, of: directory)
-            try onDisk { () throws(DiskError) in try lock.close() }
+            try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         }
         self.registered.insert(directory)
     }

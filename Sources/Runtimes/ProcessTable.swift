@@ -49,7 +49,7 @@ struct ProcessTable: Sendable {
 
     /// The numbers of all processes, sorted.
     static func all() throws(RuntimeError) -> [Int32] {
-        let names = try onDisk { () throws(DiskError) in try RealDisk().list("/proc") }
+        let names = try RuntimeError.onDisk { () throws(DiskError) in try RealDisk().list("/proc") }
         return names.compactMap({ Int32($0) }).sorted()
     }
 

@@ -47,7 +47,7 @@ extension ProcessRuntime {
 
     private func listRemoved(of cluster: ClusterPlace) throws(RuntimeError) -> RemovedListing {
         let removed = try cluster.removedDirectory()
-        let names = try onDisk { () throws(DiskError) in
+        let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed).sorted()
         }
         // What was moved aside does not change: each is read once.
@@ -65,7 +65,7 @@ extension ProcessRuntime {
         var listing = RemovedListing()
         listing.data = found.values.sorted { $0.path < $1.path }
         for (directory, _) in try self.allPlaces(of: cluster) {
-            listing.liveBytes += try onDisk { () throws(DiskError) in try directory.size(on: self.disk) }
+            listing.liveBytes += try RuntimeError.onDisk { () throws(DiskError) in try directory.size(on: self.disk) }
         }
         return listing
     }
@@ -78,7 +78,7 @@ extension ProcessRuntime {
             return nil
         }
         if case .foreign = try self.claim(of: cluster, on: record, in: directory) { return nil }
-        let bytes = try onDisk { () throws(DiskError) in try directory.size(on: self.disk) }
+        let bytes = try RuntimeError.onDisk { () throws(DiskError) in try directory.size(on: self.disk) }
         return RemovedData(
             path: directory.path, member: record.name, label: parts.label, movedAt: parts.movedAt, bytes: bytes)
     }
@@ -90,7 +90,7 @@ extension ProcessRuntime {
         self.removedData[cluster.uid] = nil
         guard !wanted.isEmpty else { return }
         let removed = try cluster.removedDirectory()
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             for directory in wanted.map({ MemberDirectory(path: $0) }) {
                 // The record goes last: after a crash it still says whose the rest is.
                 for name in try self.disk.list(directory.path) where "\(directory.path)/\(name)" != directory.placeFile {

@@ -15,7 +15,7 @@ struct FileWindow: Sendable {
 
     init(_ path: String, disk: any Disk) throws(WALError) {
         self.path = path
-        (self.file, self.size) = try onDisk { () throws(DiskError) in
+        (self.file, self.size) = try WALError.onDisk { () throws(DiskError) in
             let file = try disk.open(path, .read)
             return (file, Int(try file.size()))
         }
@@ -46,10 +46,10 @@ struct FileWindow: Sendable {
     }
 
     func read(_ offset: Int, count: Int) throws(WALError) -> [UInt8] {
-        try onDisk { () throws(DiskError) in try self.file.read(at: Int64(offset), count: count) }
+        try WALError.onDisk { () throws(DiskError) in try self.file.read(at: Int64(offset), count: count) }
     }
 
     func close() throws(WALError) {
-        try onDisk { () throws(DiskError) in try self.file.close() }
+        try WALError.onDisk { () throws(DiskError) in try self.file.close() }
     }
 }

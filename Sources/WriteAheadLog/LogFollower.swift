@@ -52,7 +52,7 @@ public struct LogFollower {
     }
 
     private func successor() throws(WALError) -> SegmentName? {
-        let names = try onDisk { () throws(DiskError) in try self.disk.list(self.directory) }.compactMap { SegmentName($0) }
+        let names = try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }.compactMap { SegmentName($0) }
         guard let next = names.filter({ $0.sequence > self.name.sequence }).min() else { return nil }
         guard next.sequence == self.name.sequence + 1 else {
             throw WALError(.missingSegment, self.directory, "segments between \(self.name) and \(next) are gone")
@@ -66,7 +66,7 @@ public struct LogFollower {
         if bytes.count >= Frame.headerBytes {
             let field = Frame.lengthField(bytes, at: 0)
             let length = Int(clamping: field & 0x00FF_FFFF_FFFF_FFFF)
-            let size = try onDisk { () throws(DiskError) in try self.file.size() }
+            let size = try WALError.onDisk { () throws(DiskError) in try self.file.size() }
             // A length that reaches past the file is of a record that is being written, or damage; both wait.
             if length > bytes.count - 2 * Frame.headerBytes, Int64(length) <= size - self.offset {
                 bytes = try self.bytes(length + 2 * Frame.headerBytes)
@@ -87,7 +87,7 @@ public struct LogFollower {
     }
 
     private func bytes(_ count: Int) throws(WALError) -> [UInt8] {
-        try onDisk { () throws(DiskError) in try self.file.read(at: self.offset, count: count) }
+        try WALError.onDisk { () throws(DiskError) in try self.file.read(at: self.offset, count: count) }
     }
 
     /// False where it is malformed.
@@ -109,12 +109,12 @@ public struct LogFollower {
         guard rest.isZero(0..<rest.count) else {
             throw WALError(.corrupt, self.file.path, at: self.offset, "the record is damaged, and a later segment follows it")
         }
-        try onDisk { () throws(DiskError) in try self.file.close() }
+        try WALError.onDisk { () throws(DiskError) in try self.file.close() }
         self.file = try Self.open(next, self.directory, self.disk)
         (self.name, self.offset) = (next, 0)
     }
 
     private static func open(_ name: SegmentName, _ directory: String, _ disk: any Disk) throws(WALError) -> any DiskFile {
-        try onDisk { () throws(DiskError) in try disk.open("\(directory)/\(name)", .read) }
+        try WALError.onDisk { () throws(DiskError) in try disk.open("\(directory)/\(name)", .read) }
     }
 }

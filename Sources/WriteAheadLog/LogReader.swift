@@ -48,10 +48,10 @@ public enum LogReader {
 
     /// The segments a log has, in order, whatever is missing between them.
     public static func segments(_ directory: String, disk: any Disk) throws(WALError) -> [SegmentName] {
-        guard try onDisk({ () throws(DiskError) in try disk.stat(directory) })?.isDirectory == true else {
+        guard try WALError.onDisk({ () throws(DiskError) in try disk.stat(directory) })?.isDirectory == true else {
             throw WALError(.notFound, directory, "there is no log here")
         }
-        let names = try onDisk { () throws(DiskError) in try disk.list(directory) }.compactMap { SegmentName($0) }.sorted()
+        let names = try WALError.onDisk { () throws(DiskError) in try disk.list(directory) }.compactMap { SegmentName($0) }.sorted()
         guard !names.isEmpty else { throw WALError(.notFound, directory, "the directory holds no segment of a log") }
         return names
     }

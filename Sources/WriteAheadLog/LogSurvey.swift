@@ -52,7 +52,7 @@ extension LogReader {
         let names = try self.segments(directory, disk: disk)
         var survey = LogSurvey()
         for name in names {
-            let info = try onDisk { () throws(DiskError) in try disk.stat("\(directory)/\(name)") }
+            let info = try WALError.onDisk { () throws(DiskError) in try disk.stat("\(directory)/\(name)") }
             survey.segments.append(.init(name: name, size: info?.size ?? 0))
         }
         let gaps = zip(names, names.dropFirst()).filter { !$0.isFollowed(by: $1) }

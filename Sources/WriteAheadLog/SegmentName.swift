@@ -1,3 +1,5 @@
+internal import Platform
+
 /// The name of a segment: its sequence number, and the index its entries begin at.
 /// `%016x-%016x.wal`, as etcd names them.
 public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertible {
@@ -18,7 +20,7 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
     }
 
     public var description: String {
-        "\(hexadecimal(self.sequence))-\(hexadecimal(self.index)).wal"
+        "\(hexadecimal(self.sequence, digits: 16))-\(hexadecimal(self.index, digits: 16)).wal"
     }
 
     /// Whether `next` is the segment written after this one.
@@ -41,10 +43,4 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
         }
         return value
     }
-}
-
-/// Sixteen digits.
-func hexadecimal(_ value: UInt64) -> String {
-    let digits = String(value, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
 }

@@ -16,7 +16,7 @@ public struct SnapshotFiles: Sendable {
         let data = snapshot.encoded()
         let bytes = SnapshotFile(crc: CRC32C.checksum(data), data: data).encoded()
         let path = self.path(WALSnapshot(index: snapshot.metadata.index, term: snapshot.metadata.term))
-        try onDisk { () throws(DiskError) in
+        try WALError.onDisk { () throws(DiskError) in
             let file = try self.disk.open(path + ".tmp", .create)
             try file.truncate(to: 0)
             try file.write(bytes, at: 0)
@@ -30,10 +30,10 @@ public struct SnapshotFiles: Sendable {
     /// Reads the state a log's snapshot record speaks of, and checks that it is that one and whole.
     public func load(_ snapshot: WALSnapshot) throws(WALError) -> RaftSnapshot {
         let path = self.path(snapshot)
-        guard try onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else {
+        guard try WALError.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else {
             throw WALError(.notFound, path, "the file is missing")
         }
-        let bytes = try onDisk { () throws(DiskError) in
+        let bytes = try WALError.onDisk { () throws(DiskError) in
             let file = try self.disk.open(path, .read)
             let bytes = try file.read(at: 0, count: Int(try file.size()))
             try file.close()
@@ -85,7 +85,7 @@ public struct SnapshotFiles: Sendable {
     /// Renames a state's file to `.snap.broken`, so that it is not tried again.
     public func moveAside(_ snapshot: WALSnapshot) throws(WALError) {
         let path = self.path(snapshot)
-        try onDisk { () throws(DiskError) in
+        try WALError.onDisk { () throws(DiskError) in
             try self.disk.rename(path, to: path + ".broken")
             try self.disk.syncDirectory(self.directory)
         }
@@ -93,26 +93,26 @@ public struct SnapshotFiles: Sendable {
 
     /// The states there are files of, oldest first, whole or not.
     public func list() throws(WALError) -> [WALSnapshot] {
-        try onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
+        try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
             .compactMap(Self.snapshot(named:))
             .sorted { ($0.index, $0.term) < ($1.index, $1.term) }
     }
 
     /// The indexes of databases that a leader sent and that no member has begun to use, in order: `%016x.snap.db`.
     public func receivedDatabases() throws(WALError) -> [UInt64] {
-        try onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
+        try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
             .compactMap(Self.receivedDatabase(named:))
             .sorted()
     }
 
     /// Where the database that a leader sent with its snapshot at an index is.
     public func receivedDatabasePath(_ index: UInt64) -> String {
-        "\(self.directory)/\(hexadecimal(index)).snap.db"
+        "\(self.directory)/\(hexadecimal(index, digits: 16)).snap.db"
     }
 
     /// Removes the states before an index, and what an interrupted ``save(_:)`` left.
     public func purge(before index: UInt64) throws(WALError) {
-        try onDisk { () throws(DiskError) in
+        try WALError.onDisk { () throws(DiskError) in
             for name in try self.disk.list(self.directory) {
                 let isOld = Self.snapshot(named: name).map { $0.index < index } ?? name.hasSuffix(".snap.tmp")
                 if isOld { try self.disk.remove("\(self.directory)/\(name)") }
@@ -125,13 +125,13 @@ public struct SnapshotFiles: Sendable {
         precondition(count > 0, "one state is kept at least")
         let states = try self.list().dropLast(count).map(self.path)
         let databases = try self.receivedDatabases().dropLast(count).map(self.receivedDatabasePath)
-        try onDisk { () throws(DiskError) in
+        try WALError.onDisk { () throws(DiskError) in
             for path in states + databases { try self.disk.remove(path) }
         }
     }
 
     func path(_ snapshot: WALSnapshot) -> String {
-        "\(self.directory)/\(hexadecimal(snapshot.term))-\(hexadecimal(snapshot.index)).snap"
+        "\(self.directory)/\(hexadecimal(snapshot.term, digits: 16))-\(hexadecimal(snapshot.index, digits: 16)).snap"
     }
 
     private static func snapshot(named name: String) -> WALSnapshot? {
@@ -141,7 +141,7 @@ public struct SnapshotFiles: Sendable {
 
     private static func receivedDatabase(named name: String) -> UInt64? {
         guard name.hasSuffix(".snap.db") else { return nil }
-        return SegmentName("\(hexadecimal(0))-\(name.dropLast(8)).wal")?.index
+        return SegmentName("\(hexadecimal(0, digits: 16))-\(name.dropLast(8)).wal")?.index
     }
 
     private func decode<Message: WireMessage>(

@@ -1,7 +1,7 @@
 public import Platform
 
 /// Why a log cannot be opened, read or written. Names the file, and the offset in it where there is one.
-public struct WALError: Error, Hashable, CustomStringConvertible {
+public struct WALError: DiskFailure, Hashable, CustomStringConvertible {
     public var code: Code
     /// The file or directory it is about.
     public var path: String
@@ -46,9 +46,4 @@ public struct WALError: Error, Hashable, CustomStringConvertible {
         /// An entry's index leaves a gap behind it.
         case gap
     }
-}
-
-/// Runs file operations with their errors as the log's.
-func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(WALError) -> Value {
-    do throws(DiskError) { return try body() } catch { throw WALError(error) }
 }

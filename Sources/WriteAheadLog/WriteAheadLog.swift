@@ -43,7 +43,7 @@ public final class WriteAheadLog {
         Frame.append(.crc, [], crc: &crc, to: &bytes)
         Frame.append(.metadata, metadata, crc: &crc, to: &bytes)
         Frame.append(.snapshot, start.encoded(), crc: &crc, to: &bytes)
-        let file = try onDisk { () throws(DiskError) in
+        let file = try WALError.onDisk { () throws(DiskError) in
             let temporary = directory + ".tmp"
             if try disk.stat(temporary) != nil {
                 for leftover in try disk.list(temporary) { try disk.remove("\(temporary)/\(leftover)") }
@@ -150,8 +150,8 @@ public final class WriteAheadLog {
         var locked: [(name: SegmentName, file: any DiskFile)] = []
         for name in try LogReader.names(directory, from: snapshot?.index, disk: disk) {
             let path = "\(directory)/\(name)"
-            let file = try onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
-            guard try onDisk({ () throws(DiskError) in try file.tryLock() }) else {
+            let file = try WALError.onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
+            guard try WALError.onDisk({ () throws(DiskError) in try file.tryLock() }) else {
                 throw WALError(.locked, path, "the log is in use by another process")
             }
             locked.append((name, file))
@@ -281,7 +281,7 @@ public final class WriteAheadLog {
     public func purge(before index: UInt64, keeping count: Int = 1) throws(WALError) {
         precondition(count > 0, "the segment that is written stays")
         if let failure { throw failure }
-        let names = try onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
+        let names = try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
             .compactMap { SegmentName($0) }.sorted()
         guard let keep = names.lastIndex(where: { $0.index <= index }) else { return }
         for name in names[..<min(keep, max(0, names.count - count))] {
@@ -311,7 +311,7 @@ public final class WriteAheadLog {
     /// Ends the log. What was appended is durable already.
     public func close() throws(WALError) {
         for segment in self.segments {
-            try onDisk { () throws(DiskError) in try segment.file.close() }
+            try WALError.onDisk { () throws(DiskError) in try segment.file.close() }
         }
         self.failure = self.failure ?? WALError(.disk, self.directory, "the log is closed")
     }

@@ -22,7 +22,7 @@ func encodingError(_ bytes: [UInt8]) -> YAMLError? {
             guard first >= 0x20 && first != 0x7F || first == 0x09 || first == 0x0A || first == 0x0D else {
                 return YAMLError(
                     mark: Mark(offset: index, in: bytes),
-                    message: "control character \(hexadecimal(UInt32(first))) is not allowed")
+                    message: "control character \(codePoint(UInt32(first))) is not allowed")
             }
             index += 1
             continue
@@ -33,7 +33,7 @@ func encodingError(_ bytes: [UInt8]) -> YAMLError? {
         guard scalar >= 0xA0 && scalar < 0xFFFE || scalar == 0x85 || scalar > 0xFFFF else {
             return YAMLError(
                 mark: Mark(offset: index, in: bytes),
-                message: "control character \(hexadecimal(scalar)) is not allowed")
+                message: "control character \(codePoint(scalar)) is not allowed")
         }
         index += width
     }
@@ -60,7 +60,7 @@ private func decodeUTF8(_ bytes: [UInt8], at index: Int) -> (scalar: UInt32, wid
     return (scalar, width)
 }
 
-func hexadecimal(_ scalar: UInt32) -> String {
+func codePoint(_ scalar: UInt32) -> String {
     let digits = String(scalar, radix: 16, uppercase: true)
     return "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
 }

@@ -30,9 +30,9 @@ final class SnapshotReceiver: Sendable {
             let path = files.receivedDatabasePath(index)
             let part = "\(path).\(number)\(MemberDirectory.partSuffix)"
             do throws(MemberError) {
-                guard try onDisk({ () throws(DiskError) in try Self.write(part, disk, mailbox, took) }) else { return }
+                guard try MemberError.onDisk({ () throws(DiskError) in try Self.write(part, disk, mailbox, took) }) else { return }
                 try Self.check(part, index, disk)
-                try onDisk { () throws(DiskError) in
+                try MemberError.onDisk { () throws(DiskError) in
                     try disk.rename(part, to: path)
                     try disk.syncDirectory(files.directory)
                 }
@@ -57,7 +57,7 @@ final class SnapshotReceiver: Sendable {
         } catch {
             problem = error.message
         }
-        try onDisk { () throws(DiskError) in try disk.remove(part) }
+        try MemberError.onDisk { () throws(DiskError) in try disk.remove(part) }
         throw MemberError(.corrupt, "the database that came with the snapshot at index \(index): \(problem)")
     }
 
@@ -89,8 +89,4 @@ final class SnapshotReceiver: Sendable {
         }
         return false
     }
-}
-
-private func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(MemberError) -> Value {
-    do throws(DiskError) { return try body() } catch { throw MemberError(.disk, error.description) }
 }

@@ -1,3 +1,5 @@
+public import Platform
+
 /// Why a member cannot start, or had to stop.
 public struct MemberError: Error, Hashable, CustomStringConvertible {
     public var code: Code
@@ -32,5 +34,11 @@ public struct MemberError: Error, Hashable, CustomStringConvertible {
         /// The cluster has removed this member. It can never come back under its id.
         case removed
         case network
+    }
+}
+
+extension MemberError: DiskFailure {
+    public init(_ error: DiskError) {
+        self.init(.disk, error.description)
     }
 }

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Crypto
 
 /// The hashes of a body, made before it is sent.
@@ -25,9 +26,4 @@ func authenticationCode(_ text: String, key: [UInt8]) -> [UInt8] {
 /// SHA-256 of a text, hexadecimal.
 func sha256(_ text: String) -> String {
     hexadecimal(Crypto.SHA256.hash(data: Array(text.utf8)))
-}
-
-func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
-    let digits = Array("0123456789abcdef".utf8)
-    return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
 }

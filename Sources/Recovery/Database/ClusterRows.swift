@@ -1,3 +1,4 @@
+internal import Platform
 internal import Bolt
 internal import EtcdWire
 internal import Store
@@ -148,9 +149,6 @@ struct ClusterRows {
         BoltError(file: self.file, offset: entry.valueOffset, what: what)
     }
 }
-
-/// Ids as etcd writes them: without padding.
-func hexadecimal(_ id: UInt64) -> String { String(id, radix: 16) }
 
 extension MemberRecord {
     /// Reads a row's JSON; nil where it is none.

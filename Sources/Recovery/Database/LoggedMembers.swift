@@ -1,3 +1,4 @@
+internal import Platform
 internal import EtcdWire
 internal import Store
 
@@ -66,7 +67,7 @@ extension DatabaseFacts {
             self.removedMembers = current.removed
             let changed = current.differences(from: rows)
             guard !changed.isEmpty else { return }
-            let names = changed.map(hexadecimal).joined(separator: ", ")
+            let names = changed.map { hexadecimal($0) }.joined(separator: ", ")
             self.note("the rows of members are behind the log, \(cause): \(names) are shown as the log has them")
             return
         }

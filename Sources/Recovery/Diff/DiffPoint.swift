@@ -74,7 +74,7 @@ struct OpenedPoint {
             (self.file, self.revision) = (newest.file, newest.revision)
             return
         }
-        try onDisk { () throws(DiskError) in try disk.makeDirectory(scratch) }
+        try RecoveryError.onDisk { () throws(DiskError) in try disk.makeDirectory(scratch) }
         let made = try Materialize(evidence: evidence, plan: plan, disk: disk, progress: progress).run(to: "\(scratch)/db")
         if let wanted = point.revision, made.revision < wanted {
             throw RecoveryError(.unreachable, point.path, "revision \(wanted) is not reached: it ends at \(made.revision)")
@@ -89,7 +89,7 @@ struct OpenedPoint {
     }
 
     func compactRevision() throws(RecoveryError) -> Int64 {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
         defer { try? opened.close() }
         return try inDatabase { () throws(BoltError) in
             try MetaBucket(BoltFile(opened, size: self.file.imageSize)).compactRevision
@@ -98,7 +98,7 @@ struct OpenedPoint {
 
     /// The keys at the moment. Memory goes with their number.
     func keys(in range: KeyRange, progress: ProgressReport?) throws(RecoveryError) -> KeysAtPoint {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
         defer { try? opened.close() }
         let (path, limit) = (self.file.path, self.revision)
         return try inDatabase { () throws(BoltError) in
@@ -142,7 +142,7 @@ struct OpenedPoint {
     func values(
         _ rows: [[UInt8]], _ body: (_ place: Int, KeyValue) throws(BoltError) -> Void
     ) throws(RecoveryError) {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
         defer { try? opened.close() }
         try inDatabase { () throws(BoltError) in
             let database = try BoltFile(opened, size: self.file.imageSize)
@@ -158,7 +158,7 @@ struct OpenedPoint {
 
     /// Ids of the leases that are there.
     func leases() throws(RecoveryError) -> Set<Int64> {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
         defer { try? opened.close() }
         return try inDatabase { () throws(BoltError) in
             let database = try BoltFile(opened, size: self.file.imageSize)

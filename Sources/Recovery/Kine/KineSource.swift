@@ -25,7 +25,7 @@ public struct KineSource {
 
     /// Nil where no source is such a file.
     init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
-        let found = try onDisk { () throws(DiskError) in
+        let found = try RecoveryError.onDisk { () throws(DiskError) in
             for source in request.sources where try Self.isOne(source, disk: disk) { return source as String? }
             return nil
         }
@@ -72,7 +72,7 @@ public struct KineSource {
         try self.convert(copy, progress)
         // The copy is as large as all that follows.
         for suffix in ["", "-wal", "-shm", "-journal"] {
-            try onDisk { () throws(DiskError) in
+            try RecoveryError.onDisk { () throws(DiskError) in
                 if try self.disk.stat(copy + suffix) != nil { try self.disk.remove(copy + suffix) }
             }
         }

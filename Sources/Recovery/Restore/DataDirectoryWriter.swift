@@ -19,7 +19,7 @@ struct DataDirectoryWriter {
         while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
         (self.path, self.disk) = (path, disk)
         self.parent = Self.parent(of: path)
-        let isFree = try onDisk { () throws(DiskError) -> Bool in
+        let isFree = try RecoveryError.onDisk { () throws(DiskError) -> Bool in
             guard let info = try disk.stat(path) else { return true }
             guard info.isDirectory else { return false }
             return try disk.list(path).isEmpty
@@ -40,7 +40,7 @@ struct DataDirectoryWriter {
     /// Makes the directories, and removes what an interrupted restore left of its own.
     func begin() throws(RecoveryError) {
         try self.abandon()
-        try onDisk { () throws(DiskError) in
+        try RecoveryError.onDisk { () throws(DiskError) in
             // Durable before anything else is there, so that what a crash leaves can be told from what someone put there.
             try self.disk.makeDirectory(self.temporary)
             let file = try self.disk.open("\(self.temporary)/\(Self.marker)", .create)
@@ -55,7 +55,7 @@ struct DataDirectoryWriter {
     /// Removes what this restore wrote, or an earlier one that was interrupted.
     /// - Throws: Where nothing proves that what is there is a restore's own.
     func abandon() throws(RecoveryError) {
-        let names = try onDisk { () throws(DiskError) -> [String]? in
+        let names = try RecoveryError.onDisk { () throws(DiskError) -> [String]? in
             guard let info = try self.disk.stat(self.temporary) else { return nil }
             return info.isDirectory ? try self.disk.list(self.temporary) : [""]
         }
@@ -66,7 +66,7 @@ struct DataDirectoryWriter {
                 "this is where the restore would be made, and what is here is of no interrupted one; move it away, or name "
                     + "another directory to make")
         }
-        try onDisk { () throws(DiskError) in
+        try RecoveryError.onDisk { () throws(DiskError) in
             // The proof goes last.
             for name in names where name != Self.marker { try self.removeTree("\(self.temporary)/\(name)") }
             try self.disk.syncDirectory(self.temporary)
@@ -83,7 +83,7 @@ struct DataDirectoryWriter {
     static func copy(
         _ source: DatabaseFile, to path: String, disk: any Disk, progress: ProgressReport?
     ) throws(RecoveryError) {
-        try onDisk { () throws(DiskError) in
+        try RecoveryError.onDisk { () throws(DiskError) in
             let from = try disk.open(source.path, .read)
             defer { try? from.close() }
             let to = try disk.open(path, .createNew)
@@ -125,7 +125,7 @@ struct DataDirectoryWriter {
     /// Renames the finished directory to its own name, durably, and writes the report beside it.
     func publish(report: [UInt8]) throws(RecoveryError) {
         let reportPath = self.path + ".report.json"
-        try onDisk { () throws(DiskError) in
+        try RecoveryError.onDisk { () throws(DiskError) in
             let file = try self.disk.open(reportPath + ".part", .create)
             try file.truncate(to: 0)
             try file.write(report, at: 0)

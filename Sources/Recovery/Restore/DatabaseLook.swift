@@ -23,7 +23,7 @@ struct DatabaseLook {
     /// Nil if nothing was ever committed to the database, as right after its member was started: the log has everything.
     init?(_ file: DatabaseFile, source: Int, disk: any Disk) throws(RecoveryError) {
         (self.file, self.source) = (file, source)
-        let opened = try onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
         defer { try? opened.close() }
         let found = try inDatabase { () throws(BoltError) -> (MetaBucket, String?, Int64, [UInt64], [UInt64])? in
             let database = try BoltFile(opened, size: file.imageSize)

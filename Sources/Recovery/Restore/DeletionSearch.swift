@@ -74,7 +74,7 @@ struct DeletionSearch {
     }
 
     private func scan(_ file: DatabaseFile, for key: [UInt8]) throws(RecoveryError) -> Trace {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(file.path, .read) }
         defer { try? opened.close() }
         return try inDatabase { () throws(BoltError) in
             let database = try BoltFile(opened, size: file.imageSize)

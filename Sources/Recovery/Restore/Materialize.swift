@@ -30,7 +30,7 @@ struct Materialize {
             _ = try Replay(engine: engine, goal: self.plan.goal, last: last, progress: self.progress).run(&stream)
             revision = engine.revision
         }
-        guard let info = try onDisk({ () throws(DiskError) in try self.disk.stat(path) }) else {
+        guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) else {
             throw RecoveryError(.disk, path, "the database is gone")
         }
         return (

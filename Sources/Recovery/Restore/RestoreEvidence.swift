@@ -46,7 +46,7 @@ struct RestoreEvidence {
         for source in sources where source.log != nil {
             // `CLUSTERID-INDEX`
             let name = source.path.split(separator: "/").last ?? ""
-            let written = try onDisk { () throws(DiskError) -> Timestamp in
+            let written = try RecoveryError.onDisk { () throws(DiskError) -> Timestamp in
                 var written = Timestamp(seconds: 0)
                 for file in try disk.list(source.path) {
                     if let info = try disk.stat("\(source.path)/\(file)") { written = max(written, info.modified) }
@@ -201,7 +201,7 @@ struct RestoreEvidence {
             // A database beside a log must belong to the cluster of that log.
             let known = self.sources[database.source].log == nil ? all : logged
             guard !known.isEmpty, known.isDisjoint(with: database.members + database.removedMembers) else { continue }
-            let members = database.members.map(hexadecimal).joined(separator: ", ")
+            let members = database.members.map { hexadecimal($0) }.joined(separator: ", ")
             throw RecoveryError(
                 .refused, database.file.path,
                 "its members, \(members), are none of cluster \(hexadecimal(first.id)), of which \(first.path) is\(remedy)")

@@ -246,7 +246,7 @@ struct RestoreWork {
     /// The new database.
     private func made() throws(RecoveryError) -> DatabaseFile {
         let path = self.writer.database
-        let info = try onDisk { () throws(DiskError) in try self.disk.stat(path) }
+        let info = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.stat(path) }
         guard let info else { throw RecoveryError(.disk, path, "the database is gone") }
         return DatabaseFile(path: path, imageSize: info.size, hasHash: false, modified: info.modified)
     }

@@ -49,7 +49,7 @@ final class StaleRevokes {
     }
 
     private func has(_ lease: Int64, _ database: DatabaseLook) throws(RecoveryError) -> Bool {
-        let opened = try onDisk { () throws(DiskError) in try self.disk.open(database.file.path, .read) }
+        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(database.file.path, .read) }
         defer { try? opened.close() }
         return try inDatabase { () throws(BoltError) in
             let file = try BoltFile(opened, size: database.file.imageSize)

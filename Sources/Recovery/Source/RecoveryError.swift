@@ -4,7 +4,7 @@ public import Platform
 public import WriteAheadLog
 
 /// Why a recovery command could not do what it was asked to.
-public struct RecoveryError: Error, Hashable, CustomStringConvertible {
+public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     public enum Code: String, Sendable, Hashable {
         /// There is nothing of the kind that was asked for at a path.
         case notFound
@@ -73,11 +73,6 @@ extension RecoveryError {
         self.init(code, "", error.message)
         self.isStoreAway = error.code == .unavailable
     }
-}
-
-/// Runs file operations with their errors as a recovery's.
-func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(RecoveryError) -> Value {
-    do throws(DiskError) { return try body() } catch { throw RecoveryError(error) }
 }
 
 /// Runs reads of a database with their errors as a recovery's.

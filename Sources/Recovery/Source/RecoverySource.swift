@@ -46,7 +46,7 @@ public struct RecoverySource: Sendable, Hashable {
     /// Says what is at a path.
     public static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
         let trimmed = Self.withoutTrailingSlash(path)
-        guard let info = try onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
+        guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
             throw RecoveryError(
                 .notFound, path,
                 "there is nothing here; expected a snapshot file, a database file, a data directory, or a directory of *.wal")
@@ -81,7 +81,7 @@ public struct RecoverySource: Sendable, Hashable {
 
     /// kine's table is no file of etcd's. A restore makes one of it.
     private static func refuseSQLite(_ path: String, _ disk: any Disk) throws(RecoveryError) {
-        let (isDatabase, isLog) = try onDisk { () throws(DiskError) in
+        let (isDatabase, isLog) = try RecoveryError.onDisk { () throws(DiskError) in
             (try KineFile.isSQLite(path, disk: disk), try KineFile.isLog(path, disk: disk))
         }
         if isDatabase {
@@ -99,7 +99,7 @@ public struct RecoverySource: Sendable, Hashable {
     ///
     /// Format: bbolt, `db.go`: a page's header has 16 bytes, and after it the meta page has its magic number.
     private static func holdsDatabase(_ path: String, _ disk: any Disk) throws(RecoveryError) -> Bool {
-        try onDisk { () throws(DiskError) in
+        try RecoveryError.onDisk { () throws(DiskError) in
             let file = try disk.open(path, .read)
             defer { try? file.close() }
             for page in [0, 4096, 8192, 16_384, 32_768, 65_536] as [Int64]
@@ -110,7 +110,7 @@ public struct RecoverySource: Sendable, Hashable {
 
     private static func directory(_ path: String, _ disk: any Disk) throws(RecoveryError) -> RecoverySource {
         func isDirectory(_ path: String) throws(RecoveryError) -> Bool {
-            try onDisk { () throws(DiskError) in try disk.stat(path)?.isDirectory ?? false }
+            try RecoveryError.onDisk { () throws(DiskError) in try disk.stat(path)?.isDirectory ?? false }
         }
         for member in ["\(path)/member", path] {
             let (log, snap) = ("\(member)/wal", "\(member)/snap")
@@ -119,9 +119,9 @@ public struct RecoverySource: Sendable, Hashable {
             var databases: [DatabaseFile] = []
             var database: DatabaseFile?
             if hasSnap {
-                for name in try onDisk({ () throws(DiskError) in try disk.list(snap) })
+                for name in try RecoveryError.onDisk({ () throws(DiskError) in try disk.list(snap) })
                 where name == "db" || Self.isReceivedDatabase(name) {
-                    guard let info = try onDisk({ () throws(DiskError) in try disk.stat("\(snap)/\(name)") }) else { continue }
+                    guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat("\(snap)/\(name)") }) else { continue }
                     let file = Self.bare("\(snap)/\(name)", info)
                     if name == "db" { database = file } else { databases.append(file) }
                 }
@@ -130,7 +130,7 @@ public struct RecoverySource: Sendable, Hashable {
                 path: path, kind: .dataDirectory, database: database, received: databases, log: hasLog ? log : nil,
                 snap: hasSnap ? snap : nil)
         }
-        let names = try onDisk { () throws(DiskError) in try disk.list(path) }
+        let names = try RecoveryError.onDisk { () throws(DiskError) in try disk.list(path) }
         guard names.contains(where: { SegmentName($0) != nil }) else {
             throw RecoveryError(.notFound, path, Self.meaning(of: names))
         }
@@ -153,7 +153,7 @@ public struct RecoverySource: Sendable, Hashable {
     /// What a path stands for: itself, or where it is a store of snapshots, all snapshots and archives in it.
     static func expand(_ path: String, disk: any Disk) throws(RecoveryError) -> (paths: [String], isChain: Bool) {
         let trimmed = Self.withoutTrailingSlash(path)
-        return try onDisk { () throws(DiskError) in
+        return try RecoveryError.onDisk { () throws(DiskError) in
             guard try disk.stat(trimmed)?.isDirectory == true else { return ([path], false) }
             let names = try disk.list(trimmed)
             let isOther = names.contains { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }

@@ -40,7 +40,7 @@ public struct ReleaseFit: Sendable, Hashable {
         let source = try RecoverySource.open(path, disk: disk)
         var fit = ReleaseFit()
         if let file = source.database {
-            let opened = try onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
+            let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
             defer { try? opened.close() }
             (fit.clusterVersion, fit.storageVersion) = try inDatabase { () throws(BoltError) in
                 let root = try BoltFile(opened, size: file.imageSize).root

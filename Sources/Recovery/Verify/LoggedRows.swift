@@ -28,7 +28,7 @@ struct LoggedRows {
     ) throws(RecoveryError) -> Finding? {
         let after = holdsAll ? 1 : try self.lastBeforeLog(hasAlarm: hasAlarm, entries(), next)
         guard after < self.revision else { return nil }
-        let file = try onDisk { () throws(DiskError) in try self.disk.open(self.database.path, .read) }
+        let file = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.database.path, .read) }
         defer { try? file.close() }
         var rows: LoggedRevisions
         do throws(BoltError) {

@@ -59,7 +59,7 @@ extension Machine: Runtime {
             name: member, clientURL: "http://\(cluster.host):\(20_000 + self.count * 2)",
             peerURL: "http://\(cluster.host):\(20_001 + self.count * 2)", dataDirectory: "\(directory)/data")
         self.places[member] = Place(place: place, directory: directory, owner: cluster.key)
-        try onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory) }
         return place
     }
 
@@ -138,7 +138,7 @@ extension Machine: Runtime {
         self.count += 1
         let removed = "\(cluster.dataDirectory)/removed"
         let path = "\(removed)/\(member)-\(label)-\(self.count)"
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(removed)
             try self.disk.rename(place.directory, to: path)
             try self.disk.syncDirectory(removed)
@@ -157,7 +157,7 @@ extension Machine: Runtime {
     }
 
     func clearRemoved(_ paths: [String], of cluster: ClusterPlace) throws(RuntimeError) {
-        for path in paths { try onDisk { () throws(DiskError) in try self.disk.removeTree(path) } }
+        for path in paths { try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(path) } }
         self.movedAside.removeAll { paths.contains($0.path) }
     }
 
@@ -167,7 +167,7 @@ extension Machine: Runtime {
             throw RuntimeError(.refused, "a member still runs: stop all members of \(cluster.name) first")
         }
         for place in own { self.places[place.place.name] = nil }
-        try onDisk { () throws(DiskError) in try self.disk.removeTree(cluster.dataDirectory) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(cluster.dataDirectory) }
     }
 
     func release(_ cluster: ClusterPlace) throws(RuntimeError) {}
@@ -192,7 +192,7 @@ extension Machine: Runtime {
         }
         if self.data(of: place) == .present, place.origin == origin { return }
         try self.refuseUnlessEmpty(place)
-        try onDisk { () throws(DiskError) in
+        try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.syncTree(directory)
             try self.disk.rename(directory, to: place.place.dataDirectory)
             try self.disk.syncDirectory(place.directory)
@@ -207,8 +207,4 @@ extension Machine: Runtime {
             throw RuntimeError(.refused, "\(place.place.name) runs, or has data: retire it first")
         }
     }
-}
-
-private func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(RuntimeError) -> Value {
-    do throws(DiskError) { return try body() } catch { throw RuntimeError(.disk, error.description) }
 }
