@@ -19,7 +19,8 @@ extension Agent {
         public var grace: Duration = .seconds(45)
 
         public init(identity: AgentIdentity, doors: MemberDoors) {
-            (self.identity, self.doors) = (identity, doors)
+            self.identity = identity
+            self.doors = doors
         }
     }
 }

@@ -27,7 +27,10 @@ public struct Agent: Service {
         public var pod: Pod?
 
         public init(directory: String, host: String, port: Int, version: String) {
-            (self.directory, self.host, self.port, self.version) = (directory, host, port, version)
+            self.directory = directory
+            self.host = host
+            self.port = port
+            self.version = version
         }
     }
 
@@ -51,12 +54,17 @@ public struct Agent: Service {
         log: Logger, onRunning: @escaping @Sendable () -> Void = {}
     ) throws(RuntimeError) {
         self.onRunning = onRunning
-        (self.configuration, self.identity, self.runtime) = (configuration, identity, runtime)
-        (self.disk, self.clock, self.log) = (disk, clock, log)
+        self.configuration = configuration
+        self.identity = identity
+        self.runtime = runtime
+        self.disk = disk
+        self.clock = clock
+        self.log = log
         self.files = ClusterFiles(runtime: runtime, disk: disk)
         if let pod = configuration.pod { _ = try identity.renew(from: pod.identity, on: disk) }
         self.gate = try TermGate(path: "\(configuration.directory)/term", disk: disk)
-        (self.silence, self.loneliness) = (Silence(since: clock.uptime()), Silence(since: clock.uptime()))
+        self.silence = Silence(since: clock.uptime())
+        self.loneliness = Silence(since: clock.uptime())
     }
 
     /// Serves until the task is cancelled or the service group shuts down. Members go on, but for the one of a pod.

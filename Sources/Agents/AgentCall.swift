@@ -64,7 +64,9 @@ struct AgentRequest: Codable, Sendable {
     var call: AgentCall
 
     init(term: Int64?, cluster: ClusterPlace?, call: AgentCall) {
-        (self.term, self.cluster, self.call) = (term, cluster, call)
+        self.term = term
+        self.cluster = cluster
+        self.call = call
         // What pods are like is the controller's own matter. An agent, whose version may be another, need not read it.
         self.cluster?.pods = nil
     }
@@ -106,13 +108,15 @@ struct AgentMessage: Sendable {
 
     init(_ value: some Encodable, bytes: [UInt8] = []) {
         guard let head = try? JSONEncoder().encode(value) else { preconditionFailure("texts and numbers have a JSON form") }
-        (self.head, self.bytes) = ([UInt8](head), bytes)
+        self.head = [UInt8](head)
+        self.bytes = bytes
     }
 
     /// Nil where there is no line.
     init?(received: [UInt8]) {
         guard let end = received.firstIndex(of: UInt8(ascii: "\n")) else { return nil }
-        (self.head, self.bytes) = (Array(received[..<end]), Array(received[(end + 1)...]))
+        self.head = Array(received[..<end])
+        self.bytes = Array(received[(end + 1)...])
     }
 
     var encoded: [UInt8] { self.head + [UInt8(ascii: "\n")] + self.bytes }

@@ -18,7 +18,9 @@ final class AgentCaller: Sendable {
     ///   - issuer: Whose certificates this controller and the agents have.
     ///   - scratch: A directory for data on its way to agents.
     init(issuer: any AgentIssuer, scratch: String, disk: any Disk) {
-        (self.issuer, self.scratch, self.disk) = (issuer, scratch, disk)
+        self.issuer = issuer
+        self.scratch = scratch
+        self.disk = disk
         var configuration = HTTPClient.Configuration()
         configuration.timeout.connect = .seconds(2)
         self.http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)

@@ -8,7 +8,9 @@ public struct ChosenRuntime: Runtime {
 
     /// - Parameter pods: Nil where this controller has no Kubernetes.
     public init(processes: any Runtime, hosts: any Runtime, pods: (any Runtime)?) {
-        (self.processes, self.hosts, self.pods) = (processes, hosts, pods)
+        self.processes = processes
+        self.hosts = hosts
+        self.pods = pods
     }
 
     private func runtime(of cluster: ClusterPlace) throws(RuntimeError) -> any Runtime {

@@ -8,7 +8,8 @@ public struct HostAndPort: Sendable, Hashable, CustomStringConvertible {
 
     /// - Parameter host: With or without brackets.
     public init(host: String, port: Int) {
-        (self.host, self.port) = (Self.withoutBrackets(host), port)
+        self.host = Self.withoutBrackets(host)
+        self.port = port
     }
 
     /// Nil where the text is none. An IPv6 address without brackets is none either: its end could be the port.
@@ -23,7 +24,8 @@ public struct HostAndPort: Sendable, Hashable, CustomStringConvertible {
         guard !bare.isEmpty, isBracketed == bare.contains(":"), !bare.contains(where: { "[]/@?#% ".contains($0) }) else {
             return nil
         }
-        (self.host, self.port) = (bare, Int(port))
+        self.host = bare
+        self.port = Int(port)
     }
 
     /// Whether it is no address to call, but stands for all those of a machine: `0.0.0.0` or `::`, however written.

@@ -26,7 +26,10 @@ public final class HostAuthority: AgentIssuer {
     private let own = Mutex<Own?>(nil)
 
     public init(store: any StoreClient, keyFile: String, disk: any Disk, clock: any WallClock) {
-        (self.objects, self.keyFile, self.disk, self.clock) = (ObjectStore(store), keyFile, disk, clock)
+        self.objects = ObjectStore(store)
+        self.keyFile = keyFile
+        self.disk = disk
+        self.clock = clock
     }
 
     // MARK: Certificates

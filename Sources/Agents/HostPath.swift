@@ -7,7 +7,8 @@ public struct HostPath: Sendable, Hashable, CustomStringConvertible {
     public var path: String
 
     public init(host: String, path: String) {
-        (self.host, self.path) = (host, path)
+        self.host = host
+        self.path = path
     }
 
     /// Nil for a path on this machine.

@@ -20,7 +20,8 @@ public final class Hosts: Runtime {
         var failure: String?
 
         init(host: EtcdHost, client: AgentClient) {
-            (self.host, self.client) = (host, client)
+            self.host = host
+            self.client = client
             var lasting = host
             lasting.status = EtcdHostStatus()
             self.record = String(decoding: lasting.storedBytes(), as: UTF8.self)
@@ -55,7 +56,9 @@ public final class Hosts: Runtime {
     public init(
         store: any StoreClient, issuer: any AgentIssuer, scratch: String, disk: any Disk, clock: any WallClock, log: Logger
     ) {
-        (self.issuer, self.clock, self.log) = (issuer, clock, log)
+        self.issuer = issuer
+        self.clock = clock
+        self.log = log
         self.caller = AgentCaller(issuer: issuer, scratch: scratch, disk: disk)
         self.state = Mutex(State(objects: ObjectStore(store)))
     }

@@ -10,7 +10,8 @@ public struct HostsDisk: Disk {
 
     /// - Parameter remote: The first that has a name reads its files.
     public init(own: any Disk, remote: [any RemoteFiles]) {
-        (self.own, self.remote) = (own, remote)
+        self.own = own
+        self.remote = remote
     }
 
     private func files(of place: HostPath) throws(DiskError) -> any RemoteFiles {
@@ -81,7 +82,8 @@ private final class RemoteFile: DiskFile {
     private static let leastRead = 32 << 10
 
     init(_ place: HostPath, _ files: any RemoteFiles) {
-        (self.place, self.files) = (place, files)
+        self.place = place
+        self.files = files
     }
 
     var path: String { "\(self.place)" }

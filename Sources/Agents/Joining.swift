@@ -36,7 +36,10 @@ public struct JoinAnswer: Codable, Sendable {
     public var remark: String?
 
     public init(certificate: String, authority: String, host: String, remark: String? = nil) {
-        (self.certificate, self.authority, self.host, self.remark) = (certificate, authority, host, remark)
+        self.certificate = certificate
+        self.authority = authority
+        self.host = host
+        self.remark = remark
     }
 }
 
@@ -64,7 +67,10 @@ public struct JoinServer: Service {
     public init(
         registrar: any Registrar, host: String, port: Int, log: Logger, onRunning: @escaping @Sendable () -> Void = {}
     ) {
-        (self.registrar, self.host, self.port, self.log) = (registrar, host, port, log)
+        self.registrar = registrar
+        self.host = host
+        self.port = port
+        self.log = log
         self.onRunning = onRunning
     }
 

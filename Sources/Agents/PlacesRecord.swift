@@ -22,12 +22,15 @@ struct PlacesRecord: StoredObject {
     var storeKey: String { "\(Self.keyPrefix)\(self.host)/\(self.cluster)" }
 
     init(host: String, cluster: String) {
-        (self.host, self.cluster) = (host, cluster)
+        self.host = host
+        self.cluster = cluster
     }
 
     init(stored value: [UInt8], modRevision: Int64) throws {
         let contents = try JSONDecoder().decode(Contents.self, from: Data(value))
-        (self.host, self.cluster, self.members) = (contents.host, contents.cluster, contents.members)
+        self.host = contents.host
+        self.cluster = contents.cluster
+        self.members = contents.members
         self.modRevision = modRevision
     }
 

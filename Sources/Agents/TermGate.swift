@@ -12,7 +12,8 @@ actor TermGate {
 
     /// - Parameter path: Keeps the highest term, so that it holds after a restart too.
     init(path: String, disk: any Disk) throws(RuntimeError) {
-        (self.path, self.disk) = (path, disk)
+        self.path = path
+        self.disk = disk
         do throws(DiskError) {
             let text = try disk.contents(of: path).map { String(decoding: $0, as: UTF8.self) }
             let term = text.map { Int64($0) ?? -1 } ?? 0

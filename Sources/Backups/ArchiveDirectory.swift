@@ -31,7 +31,10 @@ public struct ArchiveDirectory: Sendable {
     }
 
     init(_ path: String, disk: any Disk, files: any BackupFiles, folder: String) {
-        (self.path, self.disk, self.files, self.folder) = (path, disk, files, folder)
+        self.path = path
+        self.disk = disk
+        self.files = files
+        self.folder = folder
     }
 
     /// What an archive holds.

@@ -8,7 +8,8 @@ public struct ArchiveLocation: Hashable, Sendable {
     public var base: UInt64
 
     public init(clusterID: UInt64, base: UInt64) {
-        (self.clusterID, self.base) = (clusterID, base)
+        self.clusterID = clusterID
+        self.base = base
     }
 
     public init?(_ name: String) {
@@ -38,7 +39,10 @@ public struct ArchiveRoot: Sendable {
 
     /// A directory of this machine.
     public init(_ path: String, disk: any Disk) {
-        (self.path, self.files, self.folder, self.disk) = (path, DirectoryFiles(path: path, disk: disk), "", disk)
+        self.path = path
+        self.files = DirectoryFiles(path: path, disk: disk)
+        self.folder = ""
+        self.disk = disk
     }
 
     /// The folder `archive` of a store.
@@ -47,7 +51,9 @@ public struct ArchiveRoot: Sendable {
         let folder = SnapshotDirectory.archiveName
         let uri = "\(files.uri)/\(folder.dropLast())"
         self.path = (try? SnapshotLocation.parse(uri))?.path ?? uri
-        (self.files, self.folder, self.disk) = (files, folder, disk)
+        self.files = files
+        self.folder = folder
+        self.disk = disk
     }
 
     /// The archives, sorted, without those that are being removed; none where there is no such directory.

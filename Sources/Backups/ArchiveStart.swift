@@ -15,7 +15,9 @@ struct ArchiveStart: Sendable, Hashable {
     private static let kind = "ArchiveStart"
 
     init(first: String, after: LogPosition, previous: String) {
-        (self.first, self.after, self.previous) = (first, after, previous)
+        self.first = first
+        self.after = after
+        self.previous = previous
     }
 
     func encoded() -> [UInt8] {

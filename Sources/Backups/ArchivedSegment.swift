@@ -7,7 +7,8 @@ public struct LogPosition: Sendable, Hashable {
     public var term: UInt64
 
     public init(index: UInt64, term: UInt64) {
-        (self.index, self.term) = (index, term)
+        self.index = index
+        self.term = term
     }
 }
 
@@ -34,10 +35,16 @@ public struct ArchivedSegment: Sendable, Hashable {
         name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
         closedAt: Timestamp, sizeBytes: Int64, sha256: String, previous: String
     ) {
-        (self.name, self.cluster, self.clusterID) = (name, cluster, clusterID)
-        (self.after, self.last) = (after, last)
-        (self.openedAt, self.closedAt) = (openedAt, closedAt)
-        (self.sizeBytes, self.sha256, self.previous) = (sizeBytes, sha256, previous)
+        self.name = name
+        self.cluster = cluster
+        self.clusterID = clusterID
+        self.after = after
+        self.last = last
+        self.openedAt = openedAt
+        self.closedAt = closedAt
+        self.sizeBytes = sizeBytes
+        self.sha256 = sha256
+        self.previous = previous
     }
 }
 

@@ -32,7 +32,10 @@ final class FileSnapshotWriter: SnapshotWriter {
     init(
         _ name: String, _ directory: SnapshotDirectory, _ threads: BackupThreads, _ inspect: @escaping SnapshotInspection
     ) throws(BackupError) {
-        (self.name, self.directory, self.threads, self.inspect) = (name, directory, threads, inspect)
+        self.name = name
+        self.directory = directory
+        self.threads = threads
+        self.inspect = inspect
         let catalog = try directory.catalog()
         guard !catalog.manifests.contains(name) else {
             throw BackupError(.refused, "\(name): there is a snapshot of this name already")

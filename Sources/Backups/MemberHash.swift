@@ -9,7 +9,9 @@ public struct MemberHash: Sendable, Hashable {
     public var hash: UInt32
 
     public init(revision: Int64, compactRevision: Int64, hash: UInt32) {
-        (self.revision, self.compactRevision, self.hash) = (revision, compactRevision, hash)
+        self.revision = revision
+        self.compactRevision = compactRevision
+        self.hash = hash
     }
 
     /// As a manifest has it.

@@ -10,7 +10,8 @@ public struct RecordFile: Sendable {
 
     /// - Parameter folder: Where the cluster's snapshots are: empty, or a name that ends with `/`.
     public init(_ files: any BackupFiles, in folder: String = "") {
-        (self.files, self.path) = (files, folder + Self.name)
+        self.files = files
+        self.path = folder + Self.name
     }
 
     public var uri: String { "\(self.files.uri)/\(self.path)" }

@@ -35,8 +35,12 @@ public struct Retention: Sendable, Hashable {
     public init(
         keepLast: Int = 10, hourly: Int = 0, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0
     ) {
-        (self.keepLast, self.hourly, self.daily) = (keepLast, hourly, daily)
-        (self.weekly, self.monthly, self.yearly) = (weekly, monthly, yearly)
+        self.keepLast = keepLast
+        self.hourly = hourly
+        self.daily = daily
+        self.weekly = weekly
+        self.monthly = monthly
+        self.yearly = yearly
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.
@@ -72,7 +76,8 @@ public struct Retention: Sendable, Hashable {
         var taken: Set<Int64> = []
 
         init(span: CalendarSpan, limit: Int) {
-            (self.span, self.limit) = (span, limit)
+            self.span = span
+            self.limit = limit
         }
 
         mutating func admits(_ time: Timestamp) -> Bool {

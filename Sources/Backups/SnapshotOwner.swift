@@ -10,7 +10,9 @@ public struct SnapshotOwner: Sendable, Hashable {
     public var clusterID: String?
 
     public init(uid: String, key: String, clusterID: String?) {
-        (self.uid, self.key, self.clusterID) = (uid, key, clusterID)
+        self.uid = uid
+        self.key = key
+        self.clusterID = clusterID
     }
 
     /// Whether a snapshot without this cluster's mark belongs to it.

@@ -8,7 +8,8 @@ public struct TimeMark: Sendable, Hashable {
     public var time: Timestamp
 
     public init(index: UInt64, time: Timestamp) {
-        (self.index, self.time) = (index, time)
+        self.index = index
+        self.time = time
     }
 }
 
@@ -34,7 +35,8 @@ public final class TimeMarker {
     public private(set) var end: Int64
 
     init(_ file: any DiskFile, end: Int64) {
-        (self.file, self.end) = (file, end)
+        self.file = file
+        self.end = end
     }
 
     deinit {

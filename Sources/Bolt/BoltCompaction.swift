@@ -52,7 +52,8 @@ public final class BoltCopy: @unchecked Sendable {
         public var bucket: [UInt8]
         public var key: [UInt8]
 
-        public init(bucket: [UInt8], key: [UInt8]) { (self.bucket, self.key) = (bucket, key) }
+        public init(bucket: [UInt8], key: [UInt8]) { self.bucket = bucket
+        self.key = key }
     }
 
     /// Gives keys the values that they have in a later snapshot of the database, durably.
@@ -150,7 +151,9 @@ private final class Compaction {
     private var bytes = 0
 
     init(_ database: BoltDatabase, from snapshot: BoltReadTransaction, transactionKeys: Int) {
-        (self.database, self.snapshot, self.transactionKeys) = (database, snapshot, max(1, transactionKeys))
+        self.database = database
+        self.snapshot = snapshot
+        self.transactionKeys = max(1, transactionKeys)
     }
 
     /// Makes what `fill` puts durable, or leaves the last of it out.
@@ -206,7 +209,8 @@ private final class Compaction {
         self.keys += 1
         self.bytes += bytes
         guard self.keys >= self.transactionKeys || self.bytes >= Self.transactionBytes else { return }
-        (self.keys, self.bytes) = (0, 0)
+        self.keys = 0
+        self.bytes = 0
         try self.finish()
     }
 

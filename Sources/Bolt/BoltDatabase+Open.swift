@@ -75,7 +75,10 @@ extension OpenedFile {
         }
         let mapping = try onDisk(path) { () throws(DiskError) in try file.map(BoltDatabase.mappedBytes(for: needed)) }
         let source = PageSource(file: path, mapping: mapping, pageSize: meta.pageSize, highWaterMark: meta.highWaterMark)
-        (self.file, self.meta, self.mapping, self.fileBytes) = (file, meta, mapping, size)
+        self.file = file
+        self.meta = meta
+        self.mapping = mapping
+        self.fileBytes = size
         self.free = try source.free(meta)
     }
 }

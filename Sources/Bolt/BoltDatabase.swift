@@ -24,7 +24,9 @@ public final class BoltDatabase {
         var syncsCommits = true
 
         public init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
-            (self.pageSize, self.syncFreelist, self.fillPercent) = (pageSize, syncFreelist, fillPercent)
+            self.pageSize = pageSize
+            self.syncFreelist = syncFreelist
+            self.fillPercent = fillPercent
         }
     }
 
@@ -51,9 +53,14 @@ public final class BoltDatabase {
     private var failure: BoltError?
 
     init(_ opened: OpenedFile, path: String, disk: any Disk, options: Options) {
-        (self.path, self.options, self.disk) = (path, options, disk)
-        (self.file, self.meta, self.mapping) = (opened.file, opened.meta, opened.mapping)
-        (self.fileBytes, self.pages) = (opened.fileBytes, PageBook(free: opened.free))
+        self.path = path
+        self.options = options
+        self.disk = disk
+        self.file = opened.file
+        self.meta = opened.meta
+        self.mapping = opened.mapping
+        self.fileBytes = opened.fileBytes
+        self.pages = PageBook(free: opened.free)
     }
 
     /// Bytes of all pages ever allocated: etcd's `dbSize`. The file may be longer, by what it grows ahead of use.
@@ -213,8 +220,12 @@ public final class BoltDatabase {
         // Of a file without a name the mapping goes last, since that returns at once: see `RealDisk`.
         let (old, oldMapping) = (self.file, self.mapping)
         defer { extendLifetime(oldMapping) }
-        (self.file, self.meta, self.mapping, self.fileBytes) = (copy.file, copy.meta, copy.mapping, copy.fileBytes)
-        (self.pages, self.readers) = (copy.pages, copy.readers)
+        self.file = copy.file
+        self.meta = copy.meta
+        self.mapping = copy.mapping
+        self.fileBytes = copy.fileBytes
+        self.pages = copy.pages
+        self.readers = copy.readers
         copy.isClosed = true
         try onDisk(self.path) { () throws(DiskError) in try old.close() }
     }

@@ -11,7 +11,9 @@ public final class BoltReadTransaction: Sendable {
     private let isClosed = Atomic(false)
 
     init(_ source: PageSource, _ meta: BoltMeta, _ readers: ReaderTable) {
-        (self.source, self.meta, self.readers) = (source, meta, readers)
+        self.source = source
+        self.meta = meta
+        self.readers = readers
         readers.begin(meta.transactionID)
     }
 
@@ -142,7 +144,8 @@ public struct BoltReadBucket {
     private let content: BucketContent
 
     init(_ transaction: BoltReadTransaction, _ content: BucketContent) {
-        (self.transaction, self.content) = (transaction, content)
+        self.transaction = transaction
+        self.content = content
     }
 
     /// A number that stands beside the bucket; etcd does not use it.

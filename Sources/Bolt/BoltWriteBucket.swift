@@ -28,8 +28,12 @@ public final class BoltWriteBucket {
     private var lastLeaf: Node?
 
     init(_ transaction: BoltWriteTransaction, parent: BoltWriteBucket?, _ content: TakenBucket) {
-        (self.transaction, self.parent, self.depth) = (transaction, parent, parent.map { $0.depth + 1 } ?? 0)
-        (self.rootPage, self.root, self.sequence) = (content.rootPage, content.root, content.sequence)
+        self.transaction = transaction
+        self.parent = parent
+        self.depth = parent.map { $0.depth + 1 } ?? 0
+        self.rootPage = content.rootPage
+        self.root = content.root
+        self.sequence = content.sequence
         self.fillPercent = transaction.fillPercent
     }
 

@@ -32,7 +32,10 @@ public final class BoltWriteTransaction {
     private var spoiled: BoltError?
 
     init(_ database: BoltDatabase, _ source: PageSource, _ meta: BoltMeta, fillPercent: Double) {
-        (self.database, self.source, self.meta, self.fillPercent) = (database, source, meta, fillPercent)
+        self.database = database
+        self.source = source
+        self.meta = meta
+        self.fillPercent = fillPercent
         self.highWaterMark = meta.highWaterMark
     }
 

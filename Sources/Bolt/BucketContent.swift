@@ -12,7 +12,8 @@ internal import Platform
     let sequence: UInt64
 
     init(root: Root, sequence: UInt64) {
-        (self.root, self.sequence) = (root, sequence)
+        self.root = root
+        self.sequence = sequence
     }
 
     /// - Parameters:
@@ -54,7 +55,8 @@ struct TakenBucket {
     var sequence: UInt64
 
     init(rootPage: UInt64, sequence: UInt64) {
-        (self.rootPage, self.sequence) = (rootPage, sequence)
+        self.rootPage = rootPage
+        self.sequence = sequence
     }
 
     init(_ content: BucketContent, _ source: PageSource) throws(BoltError) {

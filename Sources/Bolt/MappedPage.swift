@@ -13,7 +13,10 @@ final class PageSource: Sendable {
     /// - Parameter mapping: At least as long as the pages below `highWaterMark`.
     init(file: String, mapping: DiskMapping, pageSize: Int, highWaterMark: UInt64) {
         precondition(UInt64(mapping.count) / UInt64(pageSize) >= highWaterMark, "the mapping ends before the pages do")
-        (self.file, self.mapping, self.pageSize, self.highWaterMark) = (file, mapping, pageSize, highWaterMark)
+        self.file = file
+        self.mapping = mapping
+        self.pageSize = pageSize
+        self.highWaterMark = highWaterMark
     }
 
     /// Branch or leaf page `id`, its header checked. Its elements are checked as they are read.

@@ -25,8 +25,12 @@ final class Node {
     /// An empty leaf, or a branch over pages.
     init(isLeaf: Bool) {
         self.isLeaf = isLeaf
-        (self.pageID, self.pageCount) = (0, 0)
-        (self.arena, self.elements, self.children, self.bytes) = ([], [], [], 0)
+        self.pageID = 0
+        self.pageCount = 0
+        self.arena = []
+        self.elements = []
+        self.children = []
+        self.bytes = 0
     }
 
     /// What a page holds, with all its elements checked.

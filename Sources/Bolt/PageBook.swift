@@ -22,7 +22,8 @@ struct PageBook {
         let (readers, ended) = table.current
         let looked = self.readersEnded == ended ? self.fresh : self.held + self.fresh
         if self.readersEnded != ended { self.held = [] }
-        (self.fresh, self.readersEnded) = ([], ended)
+        self.fresh = []
+        self.readersEnded = ended
         for pending in looked {
             if readers.contains(where: { pending.isVisible(to: $0) }) {
                 self.held.append(pending)

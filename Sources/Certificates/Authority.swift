@@ -25,14 +25,18 @@ public struct Authority: Sendable {
         public var ends: Timestamp
 
         public init(name: String, hosts: [String] = [], isServer: Bool = false, ends: Timestamp) {
-            (self.name, self.hosts, self.isServer, self.ends) = (name, hosts, isServer, ends)
+            self.name = name
+            self.hosts = hosts
+            self.isServer = isServer
+            self.ends = ends
         }
     }
 
     /// Makes a new authority, valid from an hour before `now`: clocks differ.
     public init(name: String, now: Timestamp, ends: Timestamp) throws(CertificateError) {
         let key = P256.Signing.PrivateKey()
-        (self.key, self.privateKey) = (.init(key), [UInt8](key.rawRepresentation))
+        self.key = .init(key)
+        self.privateKey = [UInt8](key.rawRepresentation)
         (self.own, self.certificate) = try Self.made("the authority") {
             let subject = try DistinguishedName { CommonName(name) }
             return try Certificate(

@@ -34,7 +34,9 @@ public final class ClientSecurity: Sendable {
             return Loaded(context: try Self.context(material, protocols, verifies: verifies), material: material)
         }
         self.loaded = { reloading.current }
-        (self.allowedNames, self.allowedHosts, self.verifies) = (allowedNames, allowedHosts, verifies)
+        self.allowedNames = allowedNames
+        self.allowedHosts = allowedHosts
+        self.verifies = verifies
     }
 
     /// From PEM texts.
@@ -48,7 +50,9 @@ public final class ClientSecurity: Sendable {
         let material = try TLSMaterial(certificate: certificate, key: key, authorities: authorities)
         let loaded = Loaded(context: try Self.context(material, protocols, verifies: true), material: material)
         self.loaded = { loaded }
-        (self.allowedNames, self.allowedHosts, self.verifies) = ([], [], true)
+        self.allowedNames = []
+        self.allowedHosts = []
+        self.verifies = true
     }
 
     /// Why the last server that was refused was: the handshake's own error does not say.

@@ -14,7 +14,9 @@ final class ServerHandshake: ChannelInboundHandler, RemovableChannelHandler {
     private var isRefused = false
 
     init(_ security: ServerSecurity, timeout: TimeAmount, onEnd: @escaping () -> Void) {
-        (self.security, self.timeout, self.onEnd) = (security, timeout, onEnd)
+        self.security = security
+        self.timeout = timeout
+        self.onEnd = onEnd
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -60,7 +62,8 @@ final class ServerHandshake: ChannelInboundHandler, RemovableChannelHandler {
     private func end() {
         self.timer?.cancel()
         self.onEnd?()
-        (self.timer, self.onEnd) = (nil, nil)
+        self.timer = nil
+        self.onEnd = nil
     }
 }
 
@@ -74,7 +77,8 @@ final class ClientHandshake: ChannelInboundHandler, RemovableChannelHandler {
     private var timer: Scheduled<Void>?
 
     init(_ promise: EventLoopPromise<Void>, timeout: TimeAmount) {
-        (self.promise, self.timeout) = (promise, timeout)
+        self.promise = promise
+        self.timeout = timeout
     }
 
     func handlerAdded(context: ChannelHandlerContext) {

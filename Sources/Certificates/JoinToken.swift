@@ -24,7 +24,9 @@ public struct JoinToken: Sendable, CustomStringConvertible {
         guard parts.count == 3, let ends = Int64(parts[0], radix: 36), parts[1].count == 32, parts[2].count == 64 else {
             return nil
         }
-        (self.ends, self.proof, self.fingerprint) = (ends, String(parts[1]), String(parts[2]))
+        self.ends = ends
+        self.proof = String(parts[1])
+        self.fingerprint = String(parts[2])
     }
 
     public var description: String { "\(String(self.ends, radix: 36)).\(self.proof).\(self.fingerprint)" }

@@ -7,12 +7,14 @@ public struct KeyPair: Sendable {
 
     public init() {
         let key = P256.Signing.PrivateKey()
-        (self.privateKey, self.publicKey) = (key.pemRepresentation + "\n", key.publicKey.pemRepresentation)
+        self.privateKey = key.pemRepresentation + "\n"
+        self.publicKey = key.publicKey.pemRepresentation
     }
 
     /// The pair of a private key that is there already; nil where the text is none of this kind.
     public init?(privateKey text: String) {
         guard let key = try? P256.Signing.PrivateKey(pemRepresentation: text) else { return nil }
-        (self.privateKey, self.publicKey) = (text, key.publicKey.pemRepresentation)
+        self.privateKey = text
+        self.publicKey = key.publicKey.pemRepresentation
     }
 }

@@ -27,7 +27,8 @@ public final class ServerSecurity: Sendable {
         public var protocols = ["http/1.1", "h2"]
 
         public init(files: TLSFiles, requiresCertificate: Bool) {
-            (self.files, self.requiresCertificate) = (files, requiresCertificate)
+            self.files = files
+            self.requiresCertificate = requiresCertificate
         }
     }
 
@@ -43,7 +44,8 @@ public final class ServerSecurity: Sendable {
     /// - Parameter log: Told why a client is refused, and which changed files cannot be used.
     /// - Throws: ``CertificateError`` which names the file that cannot be used.
     public init(_ rules: Rules, disk: any Disk, log: @escaping @Sendable (String) -> Void) throws(CertificateError) {
-        (self.rules, self.refusals) = (rules, RefusalLog(log))
+        self.rules = rules
+        self.refusals = RefusalLog(log)
         self.loaded = try Reloading(
             rules.files, disk, onFailure: { log("\($0); the certificates from before stay in use") }
         ) { () throws(CertificateError) in

@@ -15,7 +15,10 @@ public struct TLSFiles: Sendable, Hashable {
     public var revoked: String?
 
     public init(certificate: String?, key: String?, authorities: String?, revoked: String? = nil) {
-        (self.certificate, self.key, self.authorities, self.revoked) = (certificate, key, authorities, revoked)
+        self.certificate = certificate
+        self.key = key
+        self.authorities = authorities
+        self.revoked = revoked
     }
 
     /// What the files hold, checked: for clients whose connections others make.
@@ -108,7 +111,9 @@ public final class Reloading<Value: Sendable>: Sendable {
         make: @escaping @Sendable () throws(CertificateError) -> Value
     ) throws(CertificateError) {
         self.paths = [files.certificate, files.key, files.authorities, files.revoked].compactMap(\.self)
-        (self.disk, self.make, self.onFailure) = (disk, make, onFailure)
+        self.disk = disk
+        self.make = make
+        self.onFailure = onFailure
         // Looked at first: a change in between is seen the next time.
         let seen = Self.look(self.paths, disk)
         self.state = Mutex(State(value: try make(), seen: seen, lookedAt: .now))

@@ -34,7 +34,9 @@ public struct FormerMember: Sendable, Hashable {
     public var removedAt: Timestamp?
 
     public init(id: String, name: String, peerURLs: [String]) {
-        (self.id, self.name, self.peerURLs) = (id, name, peerURLs)
+        self.id = id
+        self.name = name
+        self.peerURLs = peerURLs
     }
 
     /// The command by which the cluster takes it back, for a shell.

@@ -6,7 +6,8 @@ public struct AuthSpec: Sendable, Hashable {
     public var rootPasswordSecret: SecretKeySpec?
 
     public init(rootPasswordFile: String? = nil, rootPasswordSecret: SecretKeySpec? = nil) {
-        (self.rootPasswordFile, self.rootPasswordSecret) = (rootPasswordFile, rootPasswordSecret)
+        self.rootPasswordFile = rootPasswordFile
+        self.rootPasswordSecret = rootPasswordSecret
     }
 
     /// Where the password is, for people.

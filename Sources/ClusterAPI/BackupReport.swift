@@ -53,8 +53,12 @@ public struct BackupRow: Sendable, Hashable {
     public var verifiedAt: Timestamp?
 
     public init(name: String, takenAt: Timestamp, revision: Int64, sizeBytes: Int64, uri: String, clusterID: String) {
-        (self.name, self.takenAt, self.revision) = (name, takenAt, revision)
-        (self.sizeBytes, self.uri, self.clusterID) = (sizeBytes, uri, clusterID)
+        self.name = name
+        self.takenAt = takenAt
+        self.revision = revision
+        self.sizeBytes = sizeBytes
+        self.uri = uri
+        self.clusterID = clusterID
     }
 }
 
@@ -66,7 +70,8 @@ public struct UnsentLog: Sendable, Hashable {
     public var seconds: Int64
 
     public init(revisions: Int64?, seconds: Int64) {
-        (self.revisions, self.seconds) = (revisions, seconds)
+        self.revisions = revisions
+        self.seconds = seconds
     }
 }
 
@@ -75,7 +80,8 @@ public struct DamagedSnapshot: Sendable, Hashable {
     public var reason: String
 
     public init(name: String, reason: String) {
-        (self.name, self.reason) = (name, reason)
+        self.name = name
+        self.reason = reason
     }
 }
 
@@ -88,6 +94,8 @@ public struct RestorableStretch: Sendable, Hashable {
     public var command: String
 
     public init(earliest: Timestamp, latest: Timestamp, command: String) {
-        (self.earliest, self.latest, self.command) = (earliest, latest, command)
+        self.earliest = earliest
+        self.latest = latest
+        self.command = command
     }
 }

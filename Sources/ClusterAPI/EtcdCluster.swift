@@ -245,7 +245,8 @@ public struct RestoreSource: Sendable, Hashable {
     public var isUndo = false
 
     public init(from: String? = nil, target: TargetSpec = .latest) {
-        (self.from, self.target) = (from, target)
+        self.from = from
+        self.target = target
     }
 
     /// What the last restore moved aside.

@@ -123,7 +123,8 @@ public struct RecoveryWindow: Sendable, Hashable {
     public var latest: Timestamp
 
     public init(earliest: Timestamp, latest: Timestamp) {
-        (self.earliest, self.latest) = (earliest, latest)
+        self.earliest = earliest
+        self.latest = latest
     }
 }
 
@@ -135,7 +136,8 @@ public struct ArchiveLag: Sendable, Hashable {
     public var seconds: Int64
 
     public init(revisions: Int64, seconds: Int64) {
-        (self.revisions, self.seconds) = (revisions, seconds)
+        self.revisions = revisions
+        self.seconds = seconds
     }
 }
 

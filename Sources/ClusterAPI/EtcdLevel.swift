@@ -4,7 +4,8 @@ public struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible
     public var minor: Int
 
     public init(_ major: Int, _ minor: Int) {
-        (self.major, self.minor) = (major, minor)
+        self.major = major
+        self.minor = minor
     }
 
     /// Reads `3.6`, `3.6.0` or `3.6.14-rc.1`; nil where it is no version.

@@ -69,7 +69,9 @@ public struct RestoreBasis: Sendable, Hashable {
     public var survivors: [String]
 
     public init(clusterID: String, isQuorate: Bool, survivors: [String]) {
-        (self.clusterID, self.isQuorate, self.survivors) = (clusterID, isQuorate, survivors)
+        self.clusterID = clusterID
+        self.isQuorate = isQuorate
+        self.survivors = survivors
     }
 }
 

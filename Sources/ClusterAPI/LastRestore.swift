@@ -8,7 +8,8 @@ public struct LastRestore: Sendable, Hashable {
     public var startRevision: Int64
 
     public init(name: String, startRevision: Int64) {
-        (self.name, self.startRevision) = (name, startRevision)
+        self.name = name
+        self.startRevision = startRevision
     }
 }
 

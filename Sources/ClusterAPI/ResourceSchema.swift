@@ -38,7 +38,9 @@ public struct ResourceSchema: Sendable {
     }
 
     private init<Object: Resource & Fielded, Spec>(_ type: Object.Type, _ spec: Format<Spec>, _ note: String) {
-        (self.kind, self.plural, self.shortName) = (Object.kind, Object.plural, Object.shortName)
+        self.kind = Object.kind
+        self.plural = Object.plural
+        self.shortName = Object.shortName
         var schema = Format<Object>.object.schema(false)
         schema["description"] = .string(note)
         var properties = schema["properties"]?.mapping ?? [:]

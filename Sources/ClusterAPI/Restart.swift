@@ -12,7 +12,8 @@ public struct RestartOrder: Sendable, Hashable {
     public var members: [String]
 
     public init(id: String, members: [String]) {
-        (self.id, self.members) = (id, members)
+        self.id = id
+        self.members = members
     }
 
     /// - Parameter text: The annotation's: a word, and after it the members, if not all are meant.

@@ -10,7 +10,8 @@ public struct SpecFileNote: Sendable, Hashable {
         public var message: String
 
         public init(reason: String, message: String) {
-            (self.reason, self.message) = (reason, message)
+            self.reason = reason
+            self.message = message
         }
     }
 

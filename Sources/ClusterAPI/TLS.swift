@@ -24,7 +24,9 @@ public struct CertificateFiles: Sendable, Hashable {
     public var caFile: String?
 
     public init(certFile: String, keyFile: String, caFile: String?) {
-        (self.certFile, self.keyFile, self.caFile) = (certFile, keyFile, caFile)
+        self.certFile = certFile
+        self.keyFile = keyFile
+        self.caFile = caFile
     }
 }
 
@@ -51,6 +53,9 @@ public struct AuthorityStatus: Sendable, Hashable {
     public var isAdopted = false
 
     public init(id: String, ends: Timestamp, signsSince: Timestamp?, neededUntil: Timestamp? = nil) {
-        (self.id, self.ends, self.signsSince, self.neededUntil) = (id, ends, signsSince, neededUntil)
+        self.id = id
+        self.ends = ends
+        self.signsSince = signsSince
+        self.neededUntil = neededUntil
     }
 }

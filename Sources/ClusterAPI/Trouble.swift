@@ -19,8 +19,12 @@ public struct Trouble: Sendable, Hashable {
     public init(
         what: String, message: String, remedy: String, urgency: Int, isGrave: Bool, begins: Timestamp? = nil
     ) {
-        (self.what, self.message, self.remedy) = (what, message, remedy)
-        (self.urgency, self.isGrave, self.begins) = (urgency, isGrave, begins)
+        self.what = what
+        self.message = message
+        self.remedy = remedy
+        self.urgency = urgency
+        self.isGrave = isGrave
+        self.begins = begins
     }
 }
 
@@ -130,8 +134,13 @@ private struct Alarm: Sendable {
         from begins: @escaping @Sendable (EtcdCluster, Condition) -> Timestamp? = { _, _ in nil },
         remedy: @escaping Text = { _, _ in "" }
     ) {
-        (self.type, self.status, self.reasons, self.what) = (type, status, reasons, what)
-        (self.applies, self.begins, self.remedy) = (applies, begins, remedy)
+        self.type = type
+        self.status = status
+        self.reasons = reasons
+        self.what = what
+        self.applies = applies
+        self.begins = begins
+        self.remedy = remedy
     }
 
     func rings(for cluster: EtcdCluster, _ condition: Condition) -> Bool {

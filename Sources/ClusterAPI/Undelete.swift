@@ -16,7 +16,9 @@ public struct UndeleteOrder: Sendable, Hashable {
     public var list: String?
 
     public init(prefix: String, target: TargetSpec = .latest, from: String? = nil) {
-        (self.prefix, self.target, self.from) = (prefix, target, from)
+        self.prefix = prefix
+        self.target = target
+        self.from = from
     }
 }
 
@@ -119,7 +121,11 @@ public struct UndeleteKey: Sendable, Hashable {
     public var reason: String?
 
     public init(key: String, fate: Fate, size: Int64, revision: Int64, deletedAt: Int64? = nil) {
-        (self.key, self.fate, self.size, self.revision, self.deletedAt) = (key, fate, size, revision, deletedAt)
+        self.key = key
+        self.fate = fate
+        self.size = size
+        self.revision = revision
+        self.deletedAt = deletedAt
     }
 }
 
@@ -141,7 +147,9 @@ public struct UndeleteFindings: Sendable, Hashable {
     public var lastDeletedBefore: Int64 = 0
 
     public init(revision: Int64, seenRevision: Int64, list: String) {
-        (self.revision, self.seenRevision, self.list) = (revision, seenRevision, list)
+        self.revision = revision
+        self.seenRevision = seenRevision
+        self.list = list
     }
 }
 

@@ -27,7 +27,8 @@ public struct VerificationStatus: Sendable, Hashable {
         public var since: Timestamp
 
         public init(snapshot: String, since: Timestamp) {
-            (self.snapshot, self.since) = (snapshot, since)
+            self.snapshot = snapshot
+            self.since = since
         }
     }
 
@@ -96,8 +97,13 @@ public struct SnapshotProof: Sendable, Hashable {
         snapshot: String, number: Int64, takenAt: Timestamp, revision: Int64, result: Result, time: Timestamp,
         restoreMilliseconds: Int64? = nil, message: String = ""
     ) {
-        (self.snapshot, self.number, self.takenAt, self.revision) = (snapshot, number, takenAt, revision)
-        (self.result, self.time, self.restoreMilliseconds) = (result, time, restoreMilliseconds)
+        self.snapshot = snapshot
+        self.number = number
+        self.takenAt = takenAt
+        self.revision = revision
+        self.result = result
+        self.time = time
+        self.restoreMilliseconds = restoreMilliseconds
         self.message = message
     }
 

@@ -47,7 +47,9 @@ public struct ConsoleServer: Service {
             undeleter: undeleter, readiness: readiness, version: version, joinCommand: joinCommand, disk: disk,
             logger: logger)
         self.responder = Responder(api: api, listen: listen, key: key)
-        (self.listen, self.security, self.hasKey) = (listen, security, key != nil)
+        self.listen = listen
+        self.security = security
+        self.hasKey = key != nil
         self.logger = logger
         self.onRunning = onRunning
     }

@@ -80,7 +80,9 @@ struct Listing: Sendable {
                 throw .badRequest(
                     "continue: \(quoted(rest)): must be the metadata.continue of the page before, without resourceVersion")
             }
-            (self.revision, self.isExact, self.after) = (revision, true, String(parts[1]))
+            self.revision = revision
+            self.isExact = true
+            self.after = String(parts[1])
         }
     }
 

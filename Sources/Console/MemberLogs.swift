@@ -125,7 +125,8 @@ struct MemberLogStream: Sendable {
         fileprivate var hasEnded = false
 
         init(prefix: [UInt8] = [], reader: MemberLogReader) {
-            (self.prefix, self.reader) = (prefix, reader)
+            self.prefix = prefix
+            self.reader = reader
         }
     }
 

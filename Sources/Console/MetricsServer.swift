@@ -29,8 +29,12 @@ public struct MetricsServer: Service {
         metrics: MetricsRegistry, readiness: @escaping @Sendable () async -> [String], host: String, port: Int,
         logger: Logger, onRunning: @escaping @Sendable (ListenAddress) -> Void = { _ in }
     ) {
-        (self.metrics, self.readiness, self.host, self.port) = (metrics, readiness, host, port)
-        (self.logger, self.onRunning) = (logger, onRunning)
+        self.metrics = metrics
+        self.readiness = readiness
+        self.host = host
+        self.port = port
+        self.logger = logger
+        self.onRunning = onRunning
     }
 
     /// Serves until the task is cancelled or the service group shuts down.

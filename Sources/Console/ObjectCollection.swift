@@ -94,7 +94,8 @@ struct RawObject: StoredObject {
     let storeKey = ""
 
     init(stored value: [UInt8], modRevision: Int64) throws {
-        (self.value, self.modRevision) = (value, modRevision)
+        self.value = value
+        self.modRevision = modRevision
     }
 
     func storedBytes() -> [UInt8] { self.value }

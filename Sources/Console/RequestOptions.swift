@@ -30,7 +30,9 @@ struct QueryOption: Sendable {
     var complaint: @Sendable (String) -> String?
 
     private init(_ name: String, _ verbs: [Verb], _ complaint: @escaping @Sendable (String) -> String? = { _ in nil }) {
-        (self.name, self.verbs, self.complaint) = (name, verbs, complaint)
+        self.name = name
+        self.verbs = verbs
+        self.complaint = complaint
     }
 
     private static let reads: [Verb] = [.get, .list, .watch]

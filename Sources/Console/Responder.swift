@@ -18,7 +18,9 @@ final class Responder: Sendable {
     private let watches = Mutex(0)
 
     init(api: API, listen: ListenAddress, key: String? = nil) {
-        (self.api, self.listen, self.key) = (api, listen, key)
+        self.api = api
+        self.listen = listen
+        self.key = key
     }
 
     func respond(to request: HTTP1Request) async -> HTTP1Response {

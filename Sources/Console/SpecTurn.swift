@@ -97,7 +97,8 @@ struct SpecTurn<Object: AdmittedResource> {
         guard let existing = question.existing else {
             // What was refused was meant for an object that somebody has deleted since. An order counts once.
             guard !isRefusedAlready, !isOldOrder else {
-                (self.record, self.deed) = (heard, .leftOut)
+                self.record = heard
+                self.deed = .leftOut
                 return
             }
             return self.create(document, heard, question)
@@ -111,7 +112,8 @@ struct SpecTurn<Object: AdmittedResource> {
             let wanted = try Object(document: says.changing(existing.document, since: before), file: "")
             let object = try Admission.replace(existing, with: wanted)
             self.deed = object == existing ? .nothing : .changed(says.changes(since: before))
-            (self.record, self.object) = (heard, object)
+            self.record = heard
+            self.object = object
         } catch {
             self.problem = Self.rejected(error, document)
             // An order that was refused must not be carried out on another day.
@@ -127,7 +129,8 @@ struct SpecTurn<Object: AdmittedResource> {
             return
         }
         self.object = Admission.create(desired, now: question.now, uid: question.uid)
-        (self.record, self.deed) = (heard, .created)
+        self.record = heard
+        self.deed = .created
     }
 
     // MARK: Telling

@@ -19,7 +19,9 @@ struct StatusError: Error, Hashable {
     var causeType = "FieldValueInvalid"
 
     init(_ code: Int, _ reason: String, _ message: String) {
-        (self.code, self.reason, self.message) = (code, reason, message)
+        self.code = code
+        self.reason = reason
+        self.message = message
     }
 
     static func badRequest(_ message: String) -> StatusError { StatusError(400, "BadRequest", message) }
@@ -93,7 +95,8 @@ extension StatusError {
             self.causes = errors.errors
         default: self.init(500, "InternalError", "\(error)")
         }
-        if self.name == nil, !name.isEmpty { (self.kind, self.name) = (plural, name) }
+        if self.name == nil, !name.isEmpty { self.kind = plural
+        self.name = name }
     }
 
     init(_ error: ObjectStoreError, subject: String) {

@@ -100,7 +100,8 @@ public struct SlowestAnswers: Sendable, Hashable {
     public var read: Duration?
 
     public init(write: Duration? = nil, read: Duration? = nil) {
-        (self.write, self.read) = (write, read)
+        self.write = write
+        self.read = read
     }
 }
 
@@ -154,7 +155,9 @@ public struct DrillMark: Sendable, Hashable {
     public var text: String
 
     public init(time: Duration, kind: Kind, text: String) {
-        (self.time, self.kind, self.text) = (time, kind, text)
+        self.time = time
+        self.kind = kind
+        self.text = text
     }
 }
 
@@ -174,7 +177,9 @@ public struct MemberTimeline: Sendable, Hashable {
         public var state: State
 
         public init(start: Duration, end: Duration, state: State) {
-            (self.start, self.end, self.state) = (start, end, state)
+            self.start = start
+            self.end = end
+            self.state = state
         }
     }
 
@@ -183,7 +188,8 @@ public struct MemberTimeline: Sendable, Hashable {
     public var spans: [Span]
 
     public init(name: String, spans: [Span]) {
-        (self.name, self.spans) = (name, spans)
+        self.name = name
+        self.spans = spans
     }
 }
 
@@ -196,7 +202,10 @@ public struct DrillDecision: Sendable, Hashable {
     public var isWarning: Bool
 
     public init(time: Duration, reason: String, message: String, isWarning: Bool) {
-        (self.time, self.reason, self.message, self.isWarning) = (time, reason, message, isWarning)
+        self.time = time
+        self.reason = reason
+        self.message = message
+        self.isWarning = isWarning
     }
 }
 
@@ -209,6 +218,8 @@ public struct LostWrite: Sendable, Hashable {
     public var time: Duration
 
     public init(key: String, revision: Int64, time: Duration) {
-        (self.key, self.revision, self.time) = (key, revision, time)
+        self.key = key
+        self.revision = revision
+        self.time = time
     }
 }

@@ -38,7 +38,10 @@ public struct ControllerDecision: Sendable, Hashable {
     public var isWarning: Bool
 
     public init(time: Timestamp, action: String, why: String, isWarning: Bool) {
-        (self.time, self.action, self.why, self.isWarning) = (time, action, why, isWarning)
+        self.time = time
+        self.action = action
+        self.why = why
+        self.isWarning = isWarning
     }
 }
 
@@ -54,7 +57,8 @@ public struct DrillError: Error, Hashable, CustomStringConvertible {
     public var message: String
 
     public init(_ code: Code, _ message: String) {
-        (self.code, self.message) = (code, message)
+        self.code = code
+        self.message = message
     }
 
     public var description: String { self.message }

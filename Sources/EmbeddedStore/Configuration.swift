@@ -45,7 +45,8 @@ public struct EmbeddedStoreError: Error, Hashable, CustomStringConvertible {
     public var message: String
 
     public init(_ code: Code, _ message: String) {
-        (self.code, self.message) = (code, message)
+        self.code = code
+        self.message = message
     }
 
     init(_ error: DatabaseError) {

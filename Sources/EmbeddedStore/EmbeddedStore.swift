@@ -13,7 +13,8 @@ public final class EmbeddedStore: Sendable {
     private let configuration: EmbeddedStoreConfiguration
 
     private init(_ mailbox: Mailbox<StoreMessage>, _ configuration: EmbeddedStoreConfiguration) {
-        (self.mailbox, self.configuration) = (mailbox, configuration)
+        self.mailbox = mailbox
+        self.configuration = configuration
     }
 
     deinit {

@@ -33,7 +33,10 @@ struct StoreCore: ~Copyable {
 
     init(_ parts: consuming Parts, _ configuration: EmbeddedStoreConfiguration) {
         self.memberID = parts.store.options.memberID
-        (self.log, self.snapshots, self.lock, self.cuts) = (parts.log, parts.snapshots, parts.lock, parts.cuts)
+        self.log = parts.log
+        self.snapshots = parts.snapshots
+        self.lock = parts.lock
+        self.cuts = parts.cuts
         self.database = parts.database
         self.store = parts.store
         self.configuration = configuration

@@ -52,7 +52,9 @@ struct StoreThread: ~Copyable {
     ) {
         self.directory = directory
         self.core = core
-        (self.mailbox, self.clock, self.configuration) = (mailbox, clock, configuration)
+        self.mailbox = mailbox
+        self.clock = clock
+        self.configuration = configuration
     }
 
     /// Runs until the mailbox is closed.

@@ -22,7 +22,8 @@ final class WatchBuffer: Sendable {
     private let state = Mutex(State())
 
     init(_ request: WatchCreateRequest, limit: Int) {
-        (self.request, self.limit) = (request, max(1, limit))
+        self.request = request
+        self.limit = max(1, limit)
     }
 
     /// What delivering came to.

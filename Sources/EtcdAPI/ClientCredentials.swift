@@ -11,7 +11,10 @@ public struct ClientCredentials: Sendable, Hashable, CustomStringConvertible, Cu
     public var user: UserLogin?
 
     public init(certificate: String?, key: String?, authorities: String?, user: UserLogin? = nil) {
-        (self.certificate, self.key, self.authorities, self.user) = (certificate, key, authorities, user)
+        self.certificate = certificate
+        self.key = key
+        self.authorities = authorities
+        self.user = user
     }
 
     public var description: String {
@@ -30,7 +33,9 @@ public struct UserLogin: Sendable, Hashable, CustomStringConvertible, CustomRefl
     public var cluster: String
 
     public init(name: String, password: String, cluster: String = "") {
-        (self.name, self.password, self.cluster) = (name, password, cluster)
+        self.name = name
+        self.password = password
+        self.cluster = cluster
     }
 
     public var description: String { "the login of \(self.name)" }

@@ -16,7 +16,8 @@ final class PingResponder: ChannelInboundHandler {
     /// - Parameter onLeave: Told that the server will leave: calls that are about to use the connection still can, later ones
     ///   must not. Whoever is told closes it. Nil: that is left to HTTP/2.
     init(onLeave: (@Sendable () -> Void)? = nil) {
-        (self.machine, self.onLeave) = (PingStateMachine(noticesLeaving: onLeave != nil), onLeave)
+        self.machine = PingStateMachine(noticesLeaving: onLeave != nil)
+        self.onLeave = onLeave
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

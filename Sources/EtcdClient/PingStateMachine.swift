@@ -52,7 +52,8 @@ struct PingStateMachine {
 
     /// - Parameter noticesLeaving: Whether someone does what ``Action/leave`` asks for. Else an announcement passes.
     init(limit: Limit = Limit(), noticesLeaving: Bool = false) {
-        (self.limit, self.noticesLeaving) = (limit, noticesLeaving)
+        self.limit = limit
+        self.noticesLeaving = noticesLeaving
     }
 
     /// More of the stream came.
@@ -143,7 +144,8 @@ struct PingStateMachine {
         if let start = self.windowStart, now - start < self.limit.window {
             self.pings += 1
         } else {
-            (self.windowStart, self.pings) = (now, 1)
+            self.windowStart = now
+            self.pings = 1
         }
         guard self.pings <= self.limit.pings else { return .close(PingFlood(limit: self.limit)) }
         return .answer(payload)

@@ -30,7 +30,10 @@ public struct RaftMessage: WireMessage {
     public init() {}
 
     public init(_ kind: Kind, to: UInt64 = 0, from: UInt64 = 0, term: UInt64 = 0) {
-        (self.kind, self.to, self.from, self.term) = (kind, to, from, term)
+        self.kind = kind
+        self.to = to
+        self.from = from
+        self.term = term
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {

@@ -16,7 +16,10 @@ public struct RaftEntry: WireMessage {
     public init() {}
 
     public init(kind: Kind = .normal, term: UInt64, index: UInt64, data: [UInt8]) {
-        (self.kind, self.term, self.index, self.data) = (kind, term, index, data)
+        self.kind = kind
+        self.term = term
+        self.index = index
+        self.data = data
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -46,7 +49,9 @@ public struct HardState: WireMessage {
     public init() {}
 
     public init(term: UInt64, vote: UInt64, commit: UInt64) {
-        (self.term, self.vote, self.commit) = (term, vote, commit)
+        self.term = term
+        self.vote = vote
+        self.commit = commit
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -76,7 +81,8 @@ public struct ConfState: WireMessage {
     public init() {}
 
     public init(voters: [UInt64], learners: [UInt64] = []) {
-        (self.voters, self.learners) = (voters, learners)
+        self.voters = voters
+        self.learners = learners
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -108,7 +114,9 @@ public struct RaftSnapshotMetadata: WireMessage {
     public init() {}
 
     public init(confState: ConfState, index: UInt64, term: UInt64) {
-        (self.confState, self.index, self.term) = (confState, index, term)
+        self.confState = confState
+        self.index = index
+        self.term = term
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -135,7 +143,8 @@ public struct RaftSnapshot: WireMessage {
     public init() {}
 
     public init(data: [UInt8], metadata: RaftSnapshotMetadata) {
-        (self.data, self.metadata) = (data, metadata)
+        self.data = data
+        self.metadata = metadata
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {

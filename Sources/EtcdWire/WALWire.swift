@@ -16,7 +16,9 @@ public struct WALRecord: WireMessage {
     public init() {}
 
     public init(_ kind: Kind, crc: UInt32, data: [UInt8]) {
-        (self.kind, self.crc, self.data) = (kind.rawValue, crc, data)
+        self.kind = kind.rawValue
+        self.crc = crc
+        self.data = data
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -45,7 +47,9 @@ public struct WALSnapshot: WireMessage {
     public init() {}
 
     public init(index: UInt64, term: UInt64, confState: ConfState? = nil) {
-        (self.index, self.term, self.confState) = (index, term, confState)
+        self.index = index
+        self.term = term
+        self.confState = confState
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -75,7 +79,8 @@ public struct WALMetadata: WireMessage {
     public init() {}
 
     public init(nodeID: UInt64, clusterID: UInt64) {
-        (self.nodeID, self.clusterID) = (nodeID, clusterID)
+        self.nodeID = nodeID
+        self.clusterID = clusterID
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
@@ -102,7 +107,8 @@ public struct SnapshotFile: WireMessage {
     public init() {}
 
     public init(crc: UInt32, data: [UInt8]) {
-        (self.crc, self.data) = (crc, data)
+        self.crc = crc
+        self.data = data
     }
 
     public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {

@@ -6,7 +6,8 @@ public struct GatewayError: Error, Hashable {
     public var message: String
 
     public init(code: Int, _ message: String) {
-        (self.code, self.message) = (code, message)
+        self.code = code
+        self.message = message
     }
 
     /// A request that cannot be read: `InvalidArgument`.

@@ -34,7 +34,8 @@ final class ConnectedClient: Sendable {
     let commonName: String?
 
     init(peer: String, commonName: String? = nil) {
-        (self.peer, self.commonName) = (peer, commonName)
+        self.peer = peer
+        self.commonName = commonName
     }
 }
 

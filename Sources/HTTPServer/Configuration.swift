@@ -32,7 +32,8 @@ public struct HTTPServerConfiguration: Sendable {
         public var allowsClearText: Bool
 
         public init(tls: ServerSecurity, allowsClearText: Bool = false) {
-            (self.tls, self.allowsClearText) = (tls, allowsClearText)
+            self.tls = tls
+            self.allowsClearText = allowsClearText
         }
     }
 

@@ -34,7 +34,9 @@ public struct HTTP1Response: Sendable {
     public var body: Body
 
     public init(_ status: HTTPResponseStatus, headers: HTTPHeaders = [:], body: [UInt8] = []) {
-        (self.status, self.headers, self.body) = (status, headers, .whole(body))
+        self.status = status
+        self.headers = headers
+        self.body = .whole(body)
     }
 
     public init(_ status: HTTPResponseStatus, _ contentType: String, _ text: String) {
@@ -44,7 +46,9 @@ public struct HTTP1Response: Sendable {
     public init(
         _ status: HTTPResponseStatus, headers: HTTPHeaders = [:], stream: @escaping @Sendable (HTTP1Writer) async throws -> Void
     ) {
-        (self.status, self.headers, self.body) = (status, headers, .stream(stream))
+        self.status = status
+        self.headers = headers
+        self.body = .stream(stream)
     }
 }
 

@@ -45,7 +45,8 @@ public struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable>
         public var revision: Int64
 
         public init(found: Row?, revision: Int64) {
-            (self.found, self.revision) = (found, revision)
+            self.found = found
+            self.revision = revision
         }
     }
 

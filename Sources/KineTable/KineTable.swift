@@ -17,9 +17,14 @@ public struct KineRow: Sendable, Hashable {
         id: Int64, name: [UInt8], isCreation: Bool = false, isDeletion: Bool = false, createRevision: Int64 = 0,
         previousRevision: Int64 = 0, lease: Int64 = 0, value: [UInt8] = []
     ) {
-        (self.id, self.name, self.isCreation, self.isDeletion) = (id, name, isCreation, isDeletion)
-        (self.createRevision, self.previousRevision) = (createRevision, previousRevision)
-        (self.lease, self.value) = (lease, value)
+        self.id = id
+        self.name = name
+        self.isCreation = isCreation
+        self.isDeletion = isDeletion
+        self.createRevision = createRevision
+        self.previousRevision = previousRevision
+        self.lease = lease
+        self.value = value
     }
 
     /// The row by which kine knows how far it has compacted.

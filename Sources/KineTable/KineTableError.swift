@@ -21,7 +21,9 @@ public struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
     public var cause: DiskError?
 
     init(_ code: Code, _ file: String, _ what: String) {
-        (self.code, self.file, self.what) = (code, file, what)
+        self.code = code
+        self.file = file
+        self.what = what
     }
 
     public init(_ error: DiskError) {

@@ -61,7 +61,8 @@ final class Credentials: Sendable {
     private let last = Mutex<[String: String]>([:])
 
     init(_ sources: Sources, _ files: CredentialFiles) {
-        (self.sources, self.files) = (sources, files)
+        self.sources = sources
+        self.files = files
     }
 
     var authorities: String? { self.sources.authorities.flatMap { try? self.read($0) } }

@@ -24,7 +24,9 @@ struct LeaseRecord: Sendable {
     private var seen: (version: String, since: Duration)?
 
     init(namespace: String, name: String, identity: String) {
-        (self.namespace, self.name, self.identity) = (namespace, name, identity)
+        self.namespace = namespace
+        self.name = name
+        self.identity = identity
     }
 
     /// - Parameters:

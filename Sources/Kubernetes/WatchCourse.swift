@@ -23,7 +23,8 @@ struct WatchCourse: Sendable {
     /// The next watch; nil when all must be listed first.
     mutating func request(_ namespace: String?, _ labels: String?) -> KubernetesRequest? {
         guard let version = self.version else { return nil }
-        (self.failure, self.hasEvents) = (nil, false)
+        self.failure = nil
+        self.hasEvents = false
         var request = KubernetesRequest("GET", self.kind.path(namespace: namespace))
         request.query = [
             "watch": "1", "resourceVersion": version, "allowWatchBookmarks": "true",
@@ -58,7 +59,8 @@ struct WatchCourse: Sendable {
             return nil
         }
         if let version = object["metadata"]?["resourceVersion"]?.string { self.version = version }
-        (self.hasEvents, self.isFresh) = (true, false)
+        self.hasEvents = true
+        self.isFresh = false
         switch type {
         case "ADDED", "MODIFIED": return .changed(self.kind.named(object))
         case "DELETED": return .deleted(self.kind.named(object))

@@ -28,8 +28,13 @@ public struct Alert: Sendable, Hashable {
         _ name: String, _ expression: String, minutes: Int, _ severity: Severity, _ summary: String, advice: String,
         part: String
     ) {
-        (self.name, self.expression, self.minutes, self.severity) = (name, expression, minutes, severity)
-        (self.summary, self.advice, self.part) = (summary, advice, part)
+        self.name = name
+        self.expression = expression
+        self.minutes = minutes
+        self.severity = severity
+        self.summary = summary
+        self.advice = advice
+        self.part = part
     }
 
     /// Where people read more: a heading's anchor is its text in lower case.

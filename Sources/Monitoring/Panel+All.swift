@@ -10,7 +10,9 @@ extension Panel {
         var panels: [Panel]
 
         init(_ title: String?, columns: Int, _ panels: [Panel]) {
-            (self.title, self.columns, self.panels) = (title, columns, panels)
+            self.title = title
+            self.columns = columns
+            self.panels = panels
         }
     }
 

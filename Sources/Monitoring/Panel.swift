@@ -8,7 +8,8 @@ struct Panel: Sendable {
         var legend: String
 
         init(_ expression: String, _ legend: String = "{{member}}") {
-            (self.expression, self.legend) = (expression, legend)
+            self.expression = expression
+            self.legend = legend
         }
     }
 
@@ -39,7 +40,9 @@ struct Panel: Sendable {
         var text: String?
 
         init(_ from: Double, _ color: String, _ text: String? = nil) {
-            (self.from, self.color, self.text) = (from, color, text)
+            self.from = from
+            self.color = color
+            self.text = text
         }
     }
 
@@ -61,8 +64,14 @@ struct Panel: Sendable {
         _ title: String, as kind: Kind = .timeseries, unit: String = "short", limit: Double? = nil, levels: [Level] = [],
         none: String = "?", _ help: String, _ queries: [Query]
     ) {
-        (self.title, self.kind, self.unit, self.help, self.queries) = (title, kind, unit, help, queries)
-        (self.limit, self.levels, self.none) = (limit, levels, none)
+        self.title = title
+        self.kind = kind
+        self.unit = unit
+        self.help = help
+        self.queries = queries
+        self.limit = limit
+        self.levels = levels
+        self.none = none
     }
 
     static let source: Node = .mapping(["type": "prometheus", "uid": "${datasource}"])

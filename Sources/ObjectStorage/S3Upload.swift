@@ -30,7 +30,8 @@ final class S3Upload: BackupUpload {
     }
 
     init(_ files: S3Files, _ name: String) {
-        (self.files, self.name) = (files, name)
+        self.files = files
+        self.name = name
         self.state = Mutex(State())
     }
 

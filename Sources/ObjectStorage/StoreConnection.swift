@@ -26,8 +26,13 @@ public struct StoreCall: Sendable {
         method: String, url: String, headers: [(name: String, value: String)], body: [UInt8]? = nil,
         authorities: [UInt8]? = nil, mostBytes: Int, limit: Duration
     ) {
-        (self.method, self.url, self.headers, self.body) = (method, url, headers, body)
-        (self.authorities, self.mostBytes, self.limit) = (authorities, mostBytes, limit)
+        self.method = method
+        self.url = url
+        self.headers = headers
+        self.body = body
+        self.authorities = authorities
+        self.mostBytes = mostBytes
+        self.limit = limit
     }
 }
 
@@ -38,7 +43,9 @@ public struct StoreReply: Sendable {
     public var body: [UInt8]
 
     public init(status: Int, headers: [String: String], body: [UInt8]) {
-        (self.status, self.headers, self.body) = (status, headers, body)
+        self.status = status
+        self.headers = headers
+        self.body = body
     }
 }
 

@@ -36,7 +36,10 @@ public struct Absences: Sendable, Hashable {
         self.observedAt = now
         let step = min(max(now - last, .zero), Self.longestStep)
         let before = self
-        (self.quorum, self.unhealthy, self.silent, self.unseen) = (nil, [:], [:], [:])
+        self.quorum = nil
+        self.unhealthy = [:]
+        self.silent = [:]
+        self.unseen = [:]
         for member in unseen { self.unseen[member] = before.unseen[member].map { $0 + step } ?? .zero }
         guard let view else { return }
         if !view.isServing { self.quorum = before.quorum.map { $0 + step } ?? .zero }

@@ -204,7 +204,8 @@ public struct RestoreOptions: Sendable, Hashable {
         public var survivors: [String]
 
         public init(id: String, survivors: [String]) {
-            (self.id, self.survivors) = (id, survivors)
+            self.id = id
+            self.survivors = survivors
         }
     }
 

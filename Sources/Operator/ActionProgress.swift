@@ -59,12 +59,14 @@ struct ProgressMeter {
 
     /// - Parameter now: Uptime.
     init(start now: Duration) {
-        (self.phaseStart, self.last) = (now, now)
+        self.phaseStart = now
+        self.last = now
     }
 
     /// - Returns: What to show; nil when it is too early to show anything.
     mutating func report(_ progress: ActionProgress, at now: Duration) -> String? {
-        if progress.phase != self.phase { (self.phase, self.phaseStart) = (progress.phase, now) }
+        if progress.phase != self.phase { self.phase = progress.phase
+        self.phaseStart = now }
         guard now - self.last >= Self.interval else { return nil }
         self.last = now
         return progress.text(after: now - self.phaseStart)

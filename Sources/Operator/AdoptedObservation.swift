@@ -30,6 +30,9 @@ public struct AdoptedMember: Sendable, Hashable {
     public var clients: [String]?
 
     public init(entry: Member, endpoint: String, status: StatusResponse? = nil, failure: String? = nil) {
-        (self.entry, self.endpoint, self.status, self.failure) = (entry, endpoint, status, failure)
+        self.entry = entry
+        self.endpoint = endpoint
+        self.status = status
+        self.failure = failure
     }
 }

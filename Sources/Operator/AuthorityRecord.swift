@@ -20,7 +20,11 @@ public struct AuthorityRecord: StoredObject {
         public var isAdopted: Bool?
 
         public init(certificate: String, key: [UInt8], signsSince: Int64? = nil, neededUntil: Int64? = nil, isAdopted: Bool? = nil) {
-            (self.certificate, self.key, self.signsSince, self.neededUntil, self.isAdopted) = (certificate, key, signsSince, neededUntil, isAdopted)
+            self.certificate = certificate
+            self.key = key
+            self.signsSince = signsSince
+            self.neededUntil = neededUntil
+            self.isAdopted = isAdopted
         }
     }
 
@@ -55,8 +59,11 @@ public struct AuthorityRecord: StoredObject {
 
     public init(stored value: [UInt8], modRevision: Int64) throws {
         let contents = try JSONDecoder().decode(Contents.self, from: Data(value))
-        (self.cluster, self.authorities, self.modRevision) = (contents.cluster, contents.authorities, modRevision)
-        (self.passwords, self.identity) = (contents.passwords ?? [], contents.identity)
+        self.cluster = contents.cluster
+        self.authorities = contents.authorities
+        self.modRevision = modRevision
+        self.passwords = contents.passwords ?? []
+        self.identity = contents.identity
         self.earlierTerm = contents.earlierTerm
     }
 

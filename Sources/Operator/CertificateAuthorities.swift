@@ -86,7 +86,9 @@ public struct ClientCertificate: Sendable {
     public var ends: Timestamp
 
     public init(certificate: String, authorities: String, ends: Timestamp) {
-        (self.certificate, self.authorities, self.ends) = (certificate, authorities, ends)
+        self.certificate = certificate
+        self.authorities = authorities
+        self.ends = ends
     }
 }
 

@@ -75,7 +75,10 @@ public struct StoreTrouble: Sendable, Hashable {
     public var askedAt: Timestamp?
 
     public init(_ error: BackupError, since: Timestamp? = nil, listedAt: Timestamp? = nil, askedAt: Timestamp? = nil) {
-        (self.error, self.since, self.listedAt, self.askedAt) = (error, since, listedAt, askedAt)
+        self.error = error
+        self.since = since
+        self.listedAt = listedAt
+        self.askedAt = askedAt
     }
 }
 
@@ -106,7 +109,10 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var loss: LostLog?
 
     public init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
-        (self.base, self.position, self.clusterID, self.openedAt) = (base, position, clusterID, openedAt)
+        self.base = base
+        self.position = position
+        self.clusterID = clusterID
+        self.openedAt = openedAt
     }
 }
 
@@ -117,7 +123,8 @@ public struct LostLog: Sendable, Hashable {
     public var foundAt: Timestamp
 
     public init(message: String, foundAt: Timestamp) {
-        (self.message, self.foundAt) = (message, foundAt)
+        self.message = message
+        self.foundAt = foundAt
     }
 }
 
@@ -130,7 +137,9 @@ public struct SpooledLog: Sendable, Hashable {
     public var completeUntil: Timestamp?
 
     public init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
-        (self.clusterID, self.position, self.completeUntil) = (clusterID, position, completeUntil)
+        self.clusterID = clusterID
+        self.position = position
+        self.completeUntil = completeUntil
     }
 }
 
@@ -286,7 +295,8 @@ public struct ClusterMemory: Sendable, Hashable {
         public var time: Timestamp
 
         public init(uri: String, time: Timestamp) {
-            (self.uri, self.time) = (uri, time)
+            self.uri = uri
+            self.time = time
         }
     }
 
@@ -345,7 +355,8 @@ public struct ClusterMemory: Sendable, Hashable {
             self.verification = Verification(uri: manifest.uri, time: now)
         case (.verifySnapshot(let uri), .snapshot(let manifest)):
             // Who asks may write a path where the manifest has a URI.
-            (self.verified[uri], self.verified[manifest.uri]) = (manifest, manifest)
+            self.verified[uri] = manifest
+            self.verified[manifest.uri] = manifest
             self.verification = Verification(uri: manifest.uri, time: now)
         case (.resolveTarget(let question), .resolved(let resolved)):
             self.resolved[question.asker] = TargetAnswer(key: question.key, resolved: resolved)

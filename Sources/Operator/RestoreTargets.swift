@@ -20,8 +20,12 @@ public struct TargetQuestion: Sendable, Hashable {
     public init(
         asker: String, target: TargetSpec, snapshots: [String], clusterID: String, logs: [String] = [], from: String? = nil
     ) {
-        (self.asker, self.target, self.snapshots) = (asker, target, snapshots)
-        (self.clusterID, self.logs, self.from) = (clusterID, logs, from)
+        self.asker = asker
+        self.target = target
+        self.snapshots = snapshots
+        self.clusterID = clusterID
+        self.logs = logs
+        self.from = from
     }
 
     /// Identifies the question, while snapshots come and go.
@@ -54,7 +58,10 @@ public struct ResolvedTarget: Sendable, Hashable {
     public var isAuthEnabled = false
 
     public init(revision: Int64, snapshot: String?, words: String, timing: [String] = [], sources: [String] = []) {
-        (self.revision, self.snapshot, self.words) = (revision, snapshot, words)
-        (self.timing, self.sources) = (timing, sources)
+        self.revision = revision
+        self.snapshot = snapshot
+        self.words = words
+        self.timing = timing
+        self.sources = sources
     }
 }

@@ -10,7 +10,9 @@ struct RestoredData: Sendable, Hashable {
     var sources: [String]
 
     init(revision: Int64, startRevision: Int64, sources: [String]) {
-        (self.revision, self.startRevision, self.sources) = (revision, startRevision, sources)
+        self.revision = revision
+        self.startRevision = startRevision
+        self.sources = sources
     }
 
     init(_ report: RestoreReport) {

@@ -25,7 +25,9 @@ struct RetentionForecast {
     private static let horizon = 2_000
 
     init(_ retention: Retention, next: Timestamp, following: @escaping (Timestamp) -> Timestamp?) {
-        (self.retention, self.next, self.following) = (retention, next, following)
+        self.retention = retention
+        self.next = next
+        self.following = following
         self.runs = [next]
     }
 

@@ -28,7 +28,8 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
     public var kept: [String]
 
     public init(wanted: Result<String, ActionError>, kept: [String]) {
-        (self.wanted, self.kept) = (wanted, kept)
+        self.wanted = wanted
+        self.kept = kept
     }
 
     public var description: String { "passwords of root" }

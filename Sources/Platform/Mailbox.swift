@@ -107,6 +107,7 @@ private final class ThreadStart: Sendable {
     let body: @Sendable () -> Void
 
     init(name: String, body: @escaping @Sendable () -> Void) {
-        (self.name, self.body) = (name, body)
+        self.name = name
+        self.body = body
     }
 }

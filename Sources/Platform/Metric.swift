@@ -14,7 +14,10 @@ public struct Metric: Sendable, Hashable {
     public let help: String
 
     public init(_ name: String, _ kind: Kind, labels: [String] = [], _ help: String) {
-        (self.name, self.kind, self.labels, self.help) = (name, kind, labels, help)
+        self.name = name
+        self.kind = kind
+        self.labels = labels
+        self.help = help
     }
 
     public enum Value: Sendable, Hashable {
@@ -29,7 +32,8 @@ public struct Metric: Sendable, Hashable {
         public var count: Double
 
         public init(upperBound: Double, count: Double) {
-            (self.upperBound, self.count) = (upperBound, count)
+            self.upperBound = upperBound
+            self.count = count
         }
     }
 
@@ -40,7 +44,8 @@ public struct Metric: Sendable, Hashable {
         public var value: Value
 
         public init(_ labels: [String], _ value: Value) {
-            (self.labels, self.value) = (labels, value)
+            self.labels = labels
+            self.value = value
         }
     }
 }
@@ -51,7 +56,8 @@ public struct MetricRow<Object>: Sendable {
     public let samples: @Sendable (Object) -> [Metric.Sample]
 
     public init(_ metric: Metric, _ samples: @escaping @Sendable (Object) -> [Metric.Sample]) {
-        (self.metric, self.samples) = (metric, samples)
+        self.metric = metric
+        self.samples = samples
     }
 
     /// The samples of several objects.
@@ -66,6 +72,7 @@ public struct MetricReading: Sendable, Hashable {
     public var samples: [Metric.Sample]
 
     public init(metric: Metric, samples: [Metric.Sample]) {
-        (self.metric, self.samples) = (metric, samples)
+        self.metric = metric
+        self.samples = samples
     }
 }

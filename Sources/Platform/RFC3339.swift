@@ -51,8 +51,12 @@ public struct CivilTime: Sendable, Hashable {
     public var second: Int
 
     public init(year: Int, month: Int, day: Int, hour: Int = 0, minute: Int = 0, second: Int = 0) {
-        (self.year, self.month, self.day) = (year, month, day)
-        (self.hour, self.minute, self.second) = (hour, minute, second)
+        self.year = year
+        self.month = month
+        self.day = day
+        self.hour = hour
+        self.minute = minute
+        self.second = second
     }
 
     /// The civil time, in UTC, of a number of seconds since the epoch (days-from-civil, Howard Hinnant's algorithm).

@@ -204,7 +204,10 @@ private final class SimulatedFile: DiskFile {
     private let handle: Int
 
     init(disk: SimulatedDisk, path: String, node: Int, handle: Int) {
-        (self.disk, self.path, self.node, self.handle) = (disk, path, node, handle)
+        self.disk = disk
+        self.path = path
+        self.node = node
+        self.handle = handle
     }
 
     deinit {

@@ -59,7 +59,8 @@ struct SimulatedDiskState: Sendable {
     var seed: UInt64
 
     init(seed: UInt64, capacity: Int64) {
-        (self.seed, self.capacity) = (seed, capacity)
+        self.seed = seed
+        self.capacity = capacity
     }
 
     // MARK: Counting and faults

@@ -36,7 +36,8 @@ struct ConfChanger {
     private let lastIndex: UInt64
 
     init(tracker: Tracker, lastIndex: UInt64) {
-        (self.tracker, self.lastIndex) = (tracker, lastIndex)
+        self.tracker = tracker
+        self.lastIndex = lastIndex
     }
 
     /// The tracker after a change.

@@ -39,7 +39,8 @@ extension RaftNode {
 
 
         public init(id: UInt64, seed: UInt64) {
-            (self.id, self.seed) = (id, seed)
+            self.id = id
+            self.seed = seed
         }
 
         /// How a read learns that its leader still leads.

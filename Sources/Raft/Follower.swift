@@ -52,7 +52,8 @@ extension RaftNode {
         if self.log.applying > self.log.applied, let index = message.snapshot?.metadata.index, index > self.log.committed {
             // The configuration goes over to the snapshot's at once. Changes from before it that are still being applied
             // would be made to that one.
-            (self.heldSnapshot, self.log.isHeld) = (message, true)
+            self.heldSnapshot = message
+            self.log.isHeld = true
             return
         }
         var response = RaftMessage(.appendResponse, to: message.from)
@@ -64,7 +65,8 @@ extension RaftNode {
     /// For when entries have been applied.
     mutating func receiveHeldSnapshot() {
         guard let message = self.heldSnapshot, self.log.applying == self.log.applied else { return }
-        (self.heldSnapshot, self.log.isHeld) = (nil, false)
+        self.heldSnapshot = nil
+        self.log.isHeld = false
         guard self.role == .follower, message.term == self.term else { return }
         self.receiveSnapshot(message)
     }

@@ -16,7 +16,8 @@ struct Inflights: Sendable, Hashable {
 
     /// - Parameter byteLimit: 0 for none.
     init(limit: Int, byteLimit: UInt64) {
-        (self.limit, self.byteLimit) = (limit, byteLimit)
+        self.limit = limit
+        self.byteLimit = byteLimit
     }
 
     var isFull: Bool {
@@ -41,7 +42,9 @@ struct Inflights: Sendable, Hashable {
     }
 
     mutating func reset() {
-        (self.start, self.count, self.bytes) = (0, 0, 0)
+        self.start = 0
+        self.count = 0
+        self.bytes = 0
     }
 
     private mutating func grow() {

@@ -62,7 +62,8 @@ public final class MemoryStorage: RaftStorage {
         self.latestSnapshot = snapshot
         self.before = (snapshot.metadata.index, snapshot.metadata.term)
         self.log = []
-        (self.head, self.bytes) = (0, 0)
+        self.head = 0
+        self.bytes = 0
     }
 
     /// Makes a snapshot at an entry of the log. The log stays.

@@ -25,7 +25,8 @@ struct Progress: Sendable, Hashable {
 
     init(id: UInt64, match: UInt64, next: UInt64, isLearner: Bool, isRecentlyActive: Bool, inflights: Inflights) {
         self.id = id
-        (self.match, self.next) = (match, next)
+        self.match = match
+        self.next = next
         self.isLearner = isLearner
         self.isRecentlyActive = isRecentlyActive
         self.inflights = inflights

@@ -85,7 +85,8 @@ public struct RaftNode {
                 .impossible("stored: term \(hardState.term), committed and applied to \(commit); the log ends at \(last)"))
         }
         self.log.commit(to: commit)
-        (self.term, self.vote) = (hardState.term, hardState.vote)
+        self.term = hardState.term
+        self.vote = hardState.vote
         if configuration.applied > self.log.applied { self.log.applied(to: configuration.applied, bytes: 0) }
         self.becomeFollower(term: self.term, leader: 0)
         (self.lastSoftState, self.lastHardState) = (self.softState, self.hardState)
@@ -162,9 +163,11 @@ public struct RaftNode {
     }
 
     mutating func reset(term: UInt64) {
-        if self.term != term { (self.term, self.vote) = (term, 0) }
+        if self.term != term { self.term = term
+        self.vote = 0 }
         self.leader = 0
-        (self.electionElapsed, self.heartbeatElapsed) = (0, 0)
+        self.electionElapsed = 0
+        self.heartbeatElapsed = 0
         let ticks = self.configuration.electionTicks
         self.randomizedElectionTimeout = ticks + self.jitter.next(below: ticks)
         self.leadTransferee = 0
@@ -176,9 +179,11 @@ public struct RaftNode {
                 member.id, match: member.id == self.id ? last : 0, next: last + 1, isLearner: member.isLearner,
                 isRecentlyActive: false)
         }
-        (self.pendingConfIndex, self.uncommittedBytes) = (0, 0)
+        self.pendingConfIndex = 0
+        self.uncommittedBytes = 0
         self.reads.reset()
-        (self.heldSnapshot, self.log.isHeld) = (nil, false)
+        self.heldSnapshot = nil
+        self.log.isHeld = false
     }
 
     // MARK: Time

@@ -7,7 +7,8 @@ public struct ReadState: Sendable, Hashable {
     public var context: [UInt8]
 
     public init(index: UInt64, context: [UInt8]) {
-        (self.index, self.context) = (index, context)
+        self.index = index
+        self.context = context
     }
 }
 

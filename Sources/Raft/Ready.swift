@@ -8,7 +8,8 @@ public struct SoftState: Sendable, Hashable {
     public init() {}
 
     public init(leader: UInt64, role: RaftStatus.Role) {
-        (self.leader, self.role) = (leader, role)
+        self.leader = leader
+        self.role = role
     }
 }
 

@@ -22,7 +22,8 @@ struct Tracker: Sendable, Hashable {
     }
 
     init(maxInflight: Int, maxInflightBytes: UInt64) {
-        (self.maxInflight, self.maxInflightBytes) = (maxInflight, maxInflightBytes)
+        self.maxInflight = maxInflight
+        self.maxInflightBytes = maxInflightBytes
     }
 
     func progress(

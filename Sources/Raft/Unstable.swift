@@ -29,7 +29,9 @@ struct Unstable {
     }
 
     init(offset: UInt64) {
-        (self.offset, self.end, self.offsetInProgress) = (offset, offset, offset)
+        self.offset = offset
+        self.end = offset
+        self.offsetInProgress = offset
     }
 
     var isEmpty: Bool { self.offset == self.end }

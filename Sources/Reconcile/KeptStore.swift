@@ -13,7 +13,9 @@ public struct StoreProblem: Error, Hashable, CustomStringConvertible {
     public var since: Timestamp
 
     public init(reason: String, message: String, since: Timestamp) {
-        (self.reason, self.message, self.since) = (reason, message, since)
+        self.reason = reason
+        self.message = message
+        self.since = since
     }
 
     public var description: String { self.message }

@@ -119,7 +119,8 @@ final class MetricFamily: Sendable {
     private let series: Mutex<[[String]: Series]>
 
     init(_ metric: Metric, _ bounds: [Double]) {
-        (self.metric, self.bounds) = (metric, bounds)
+        self.metric = metric
+        self.bounds = bounds
         // What has no labels is there from the start, so that a counter's first step shows as one.
         self.series = Mutex(metric.labels.isEmpty ? [[]: Series()] : [:])
     }

@@ -47,7 +47,8 @@ struct CommittedEntries {
         let committed = Array(self.pending.prefix(count))
         self.pending.removeFirst(count)
         let last = committed[count - 1]
-        (self.position, self.term) = (LogPosition(index: last.index, term: last.term), last.term)
+        self.position = LogPosition(index: last.index, term: last.term)
+        self.term = last.term
         return committed
     }
 

@@ -30,7 +30,9 @@ public final class LogArchiver {
         public var member: UInt64?
 
         public init(index: UInt64, at time: Timestamp, by member: UInt64? = nil) {
-            (self.index, self.time, self.member) = (index, time, member)
+            self.index = index
+            self.time = time
+            self.member = member
         }
     }
 
@@ -78,7 +80,10 @@ public final class LogArchiver {
     ///   - root: The directory that holds the cluster's archives.
     ///   - cluster: What the manifests are marked with: no other cluster's archives are ever removed.
     public init(root: String, cluster: String, disk: any Disk, settings: Settings = Settings()) {
-        (self.root, self.cluster, self.disk, self.settings) = (root, cluster, disk, settings)
+        self.root = root
+        self.cluster = cluster
+        self.disk = disk
+        self.settings = settings
     }
 
     private var archives: ArchiveRoot { ArchiveRoot(self.root, disk: self.disk) }
@@ -105,7 +110,8 @@ public final class LogArchiver {
             if self.retained != kept {
                 try Retirement(root: self.archives, cluster: self.cluster).run(kept, live: archive.location)
                 try archive.readBase()
-                (self.retained, self.proof) = (kept, nil)
+                self.retained = kept
+                self.proof = nil
             }
             guard let index = kept.oldest[archive.clusterID] else { return nil }
             if self.proof == nil {
@@ -140,7 +146,9 @@ public final class LogArchiver {
     public func close() {
         // Everything is synced: an error of close loses nothing.
         try? self.archive?.close()
-        (self.archive, self.follower, self.spooled) = (nil, nil, nil)
+        self.archive = nil
+        self.follower = nil
+        self.spooled = nil
     }
 
     private func follow(_ log: String, _ commit: Commit?, _ now: Timestamp) throws -> Progress {
@@ -159,7 +167,9 @@ public final class LogArchiver {
             committed = try self.entries.add(records, committed: commit?.index ?? 0)
         } catch {
             // This log does not continue the archive. The next round finds where a new archive can begin.
-            (self.follower, self.mustBegin, self.began) = (nil, true, error.reason)
+            self.follower = nil
+            self.mustBegin = true
+            self.began = error.reason
             throw ArchiveError("\(log): \(error.reason); a new archive begins")
         }
         do {
@@ -191,7 +201,8 @@ public final class LogArchiver {
         if let archive = self.archive, archive.clusterID != metadata.clusterID {
             // The log belongs to a new cluster: the old archive is complete.
             self.close()
-            (self.began, self.mustBegin) = (nil, false)
+            self.began = nil
+            self.mustBegin = false
         }
         if self.mustBegin { self.close() }
         var archive = try self.archive ?? (self.mustBegin ? nil : self.newest(of: metadata.clusterID, now))
@@ -207,7 +218,9 @@ public final class LogArchiver {
         }
         let open = try archive ?? self.begin(log, contents, metadata, now)
         if archive == nil { self.follower = try LogFollower(log, after: open.position.index, disk: self.disk) }
-        (self.archive, self.source, self.mustBegin) = (open, log, false)
+        self.archive = open
+        self.source = log
+        self.mustBegin = false
         self.entries = CommittedEntries(after: open.position)
     }
 
@@ -259,7 +272,8 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
     public var isConflict: Bool
 
     public init(_ message: String, isConflict: Bool = false) {
-        (self.message, self.isConflict) = (message, isConflict)
+        self.message = message
+        self.isConflict = isConflict
     }
 
     public var description: String { self.message }

@@ -58,7 +58,9 @@ struct Revision {
     var isTombstone: Bool
 
     init(main: Int64, sub: Int64, isTombstone: Bool = false) {
-        (self.main, self.sub, self.isTombstone) = (main, sub, isTombstone)
+        self.main = main
+        self.sub = sub
+        self.isTombstone = isTombstone
     }
 
     init(_ bytes: ArraySlice<UInt8>, at offset: Int64, of file: String) throws(BoltError) {

@@ -40,7 +40,9 @@ final class OpenArchive {
         self.log = try WriteAheadLog.create(
             path, metadata: owner.encoded(), after: base, disk: disk, configuration: Self.configuration)
         self.directory = ArchiveDirectory(path, disk: disk)
-        (self.location, self.cluster, self.settings) = (location, cluster, settings)
+        self.location = location
+        self.cluster = cluster
+        self.settings = settings
         self.base = LogPosition(index: base.index, term: base.term)
         (self.position, self.segmentBase, self.openedAt, self.beganAt) = (self.base, self.base, now, now)
     }
@@ -60,8 +62,11 @@ final class OpenArchive {
         if catalog.closed.last?.name == "\(log.segment)" { try log.cut() }
         try log.release()
         let last = contents.entries.last
-        (self.log, self.directory, self.location) = (log, directory, location)
-        (self.cluster, self.settings) = (cluster, settings)
+        self.log = log
+        self.directory = directory
+        self.location = location
+        self.cluster = cluster
+        self.settings = settings
         self.base = LogPosition(index: base.index, term: base.term)
         self.segmentBase = LogPosition(index: start.index, term: start.term)
         self.position = LogPosition(index: last?.index ?? start.index, term: last?.term ?? start.term)
@@ -124,7 +129,8 @@ final class OpenArchive {
         let marker = try self.marker ?? self.directory.marker(of: "\(self.log.segment)")
         self.marker = nil
         try marker.add(TimeMark(index: self.position.index, time: time))
-        (self.marker, self.markedAt) = (marker, time)
+        self.marker = marker
+        self.markedAt = time
     }
 
     /// Closes the open segment when it is large or old enough, and begins the next.
@@ -139,7 +145,8 @@ final class OpenArchive {
         try self.log.release()
         self.marker = nil
         try self.close(name, now)
-        (self.segmentBase, self.openedAt) = (self.position, now)
+        self.segmentBase = self.position
+        self.openedAt = now
         return true
     }
 

@@ -9,7 +9,8 @@ public struct KeptSnapshots: Sendable, Hashable {
     public var since: Timestamp
 
     public init(oldest: [UInt64: UInt64], since: Timestamp) {
-        (self.oldest, self.since) = (oldest, since)
+        self.oldest = oldest
+        self.since = since
     }
 }
 

@@ -47,7 +47,10 @@ public struct StoppedMember {
         guard let database = source.database, let wal = source.log, let snap = source.snap else {
             throw RecoveryError(.notFound, directory, "this is no whole data directory: it lacks the database or the log")
         }
-        (self.disk, self.database, self.wal, self.snap) = (disk, database, wal, snap)
+        self.disk = disk
+        self.database = database
+        self.wal = wal
+        self.snap = snap
         var logged = LoggedMembers()
         let log = try LogWalk.run(
             wal, disk: disk,
@@ -69,7 +72,11 @@ public struct StoppedMember {
         for place in current.members.indices where voters.contains(current.members[place].id) {
             current.members[place].isLearner = false
         }
-        (self.log, self.index, self.confState, self.rows, self.current) = (log, index, found.confState, rows, current)
+        self.log = log
+        self.index = index
+        self.confState = found.confState
+        self.rows = rows
+        self.current = current
     }
 
     /// Brings the rows of members to what the log says. etcd 3.5.1 to 3.5.19 leave them as they were when a member was added,

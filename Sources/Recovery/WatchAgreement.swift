@@ -13,7 +13,8 @@ public struct WatchAgreement: Sendable {
         public var key: [UInt8]
 
         public init(revision: Int64, key: [UInt8]) {
-            (self.revision, self.key) = (revision, key)
+            self.revision = revision
+            self.key = key
         }
 
         public var description: String {

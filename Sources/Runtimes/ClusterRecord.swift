@@ -17,8 +17,11 @@ public struct ClusterRecord: Sendable, Hashable, Codable {
     public var machines: MachinesRecord?
 
     public init(cluster: String, uid: String, term: Int64, object: String, authorities: String?) {
-        (self.cluster, self.uid, self.term) = (cluster, uid, term)
-        (self.object, self.authorities) = (object, authorities)
+        self.cluster = cluster
+        self.uid = uid
+        self.term = term
+        self.object = object
+        self.authorities = authorities
     }
 
     /// The name of its file.
@@ -52,7 +55,10 @@ public struct MachinesRecord: Sendable, Hashable, Codable {
     public var places: [String]
 
     public init(writtenAt: Int64, authority: String, hosts: [String], places: [String]) {
-        (self.writtenAt, self.authority, self.hosts, self.places) = (writtenAt, authority, hosts, places)
+        self.writtenAt = writtenAt
+        self.authority = authority
+        self.hosts = hosts
+        self.places = places
     }
 }
 
@@ -65,6 +71,8 @@ public struct KeptRecord: Sendable, Hashable, Codable {
     public var members: [String: Bool]
 
     public init(record: ClusterRecord, path: String, members: [String: Bool] = [:]) {
-        (self.record, self.path, self.members) = (record, path, members)
+        self.record = record
+        self.path = path
+        self.members = members
     }
 }

@@ -30,7 +30,9 @@ struct FoundCommand: Sendable, Hashable {
         if let first = self.arguments.first, !first.hasPrefix("-") { return nil }
         let own = readLink("/proc/\(pid)/cwd")
         let directory = own ?? "/"
-        (self.pid, self.workingDirectory, self.isHidden) = (pid, directory, own == nil)
+        self.pid = pid
+        self.workingDirectory = directory
+        self.isHidden = own == nil
         self.environment = [:]
         let variables = try readFile("/proc/\(pid)/environ").split(separator: 0)
         for variable in variables where variable.starts(with: Array("ETCD_".utf8)) {
@@ -44,7 +46,8 @@ struct FoundCommand: Sendable, Hashable {
             // With a file etcd goes by nothing else.
             let path = "/proc/\(pid)/root" + Self.absolute(file, in: directory)
             let read = FoundSettings.read(file: try readFile(path))
-            (self.settings, self.unreadFile) = (read ?? [:], read == nil || read?.isEmpty == true ? file : nil)
+            self.settings = read ?? [:]
+            self.unreadFile = read == nil || read?.isEmpty == true ? file : nil
         }
         self.dataDirectory = ""
         self.dataDirectory = self.absolute(self.settings["data-dir"] ?? "\(self.name).etcd")

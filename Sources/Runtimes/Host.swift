@@ -13,6 +13,7 @@ public struct Host: Sendable, Hashable, Codable {
     public var others = 0
 
     public init(name: String, labels: [String: String] = [:]) {
-        (self.name, self.labels) = (name, labels)
+        self.name = name
+        self.labels = labels
     }
 }

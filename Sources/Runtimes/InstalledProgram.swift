@@ -8,7 +8,8 @@ public struct InstalledProgram: Sendable, Hashable, Codable {
     public var isRunning: Bool?
 
     public init(version: String, isRunning: Bool?) {
-        (self.version, self.isRunning) = (version, isRunning)
+        self.version = version
+        self.isRunning = isRunning
     }
 
     /// Whether a member runs another program than this one; nil where that cannot be told.

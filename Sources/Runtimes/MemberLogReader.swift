@@ -56,7 +56,9 @@ public struct MemberLogReader: Sendable {
     /// - Parameter path: See ``path(ofDataDirectory:)``.
     /// - Returns: Nil where there is no log, or no earlier run in it where that is wanted.
     public init?(_ path: String, _ part: Part, disk: any Disk) throws(DiskError) {
-        (self.path, self.disk, self.follows) = (path, disk, part.follows && !part.isPrevious)
+        self.path = path
+        self.disk = disk
+        self.follows = part.follows && !part.isPrevious
         var attempts = 3
         while true {
             let pieces = try Self.pieces(path, disk)
@@ -66,7 +68,8 @@ public struct MemberLogReader: Sendable {
             // It was rotated meanwhile: what was found is in another file by now.
             if attempts > 0, try disk.stat(path)?.size ?? 0 < live.range.upperBound { continue }
             guard let range else { return nil }
-            (self.pieces, self.seen) = (Self.cut(pieces, to: range), live.range.upperBound)
+            self.pieces = Self.cut(pieces, to: range)
+            self.seen = live.range.upperBound
             return
         }
     }

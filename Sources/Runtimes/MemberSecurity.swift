@@ -33,8 +33,10 @@ public struct MemberSecurity: Sendable, Hashable, Codable {
     public var takesAnyPeerName: Bool?
 
     public init(clients: Clients, servesPeers: Bool, clientFiles: Files, peerFiles: Files) {
-        (self.clients, self.servesPeers) = (clients, servesPeers)
-        (self.clientFiles, self.peerFiles) = (clientFiles, peerFiles)
+        self.clients = clients
+        self.servesPeers = servesPeers
+        self.clientFiles = clientFiles
+        self.peerFiles = peerFiles
     }
 
     /// The common name of every certificate that the controller issues for members to show each other. Nobody else's has it, so
@@ -62,12 +64,17 @@ public struct MemberCertificates: Sendable, Codable {
         public var ends: Timestamp { Timestamp(seconds: self.endsAt) }
 
         public init(authority: String, trust: String, ends: Timestamp) {
-            (self.authority, self.trust, self.endsAt) = (authority, trust, ends.seconds)
+            self.authority = authority
+            self.trust = trust
+            self.endsAt = ends.seconds
         }
     }
 
     public init(server: String, peer: String, authorities: String, mark: Mark) {
-        (self.server, self.peer, self.authorities, self.mark) = (server, peer, authorities, mark)
+        self.server = server
+        self.peer = peer
+        self.authorities = authorities
+        self.mark = mark
     }
 }
 

@@ -9,7 +9,9 @@ public struct MemberSpace: Sendable, Hashable, Codable {
     public var totalBytes: Int64
 
     public init(logBytes: Int64, freeBytes: Int64, totalBytes: Int64) {
-        (self.logBytes, self.freeBytes, self.totalBytes) = (logBytes, freeBytes, totalBytes)
+        self.logBytes = logBytes
+        self.freeBytes = freeBytes
+        self.totalBytes = totalBytes
     }
 }
 

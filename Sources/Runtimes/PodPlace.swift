@@ -40,6 +40,7 @@ public struct PodPlace: Sendable, Hashable, Codable {
     public var clientServiceAnnotations: [String: String] = [:]
 
     public init(image: String, storageSize: Int64) {
-        (self.image, self.storageSize) = (image, storageSize)
+        self.image = image
+        self.storageSize = storageSize
     }
 }

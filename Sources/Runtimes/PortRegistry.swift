@@ -84,7 +84,8 @@ struct PortRegistry: Sendable {
         var uid: String
 
         init(member: MemberDirectory, uid: String) {
-            (self.member, self.uid) = (member, uid)
+            self.member = member
+            self.uid = uid
         }
 
         init(_ record: MemberRecord, _ member: MemberDirectory) {

@@ -11,8 +11,11 @@ public struct RemovedData: Sendable, Hashable, Codable {
     public var bytes: Int64
 
     public init(path: String, member: String, label: String, movedAt: Timestamp, bytes: Int64) {
-        (self.path, self.member, self.label) = (path, member, label)
-        (self.movedAt, self.bytes) = (movedAt, bytes)
+        self.path = path
+        self.member = member
+        self.label = label
+        self.movedAt = movedAt
+        self.bytes = bytes
     }
 }
 
@@ -113,7 +116,8 @@ struct RemovedName: Hashable {
         var parts = name.dropFirst(member.count + 1).split(separator: "-", omittingEmptySubsequences: false)
         if parts.count > 2, let last = parts.last, Int(last) != nil { parts.removeLast() }
         guard parts.count > 1, let time = parts.popLast().flatMap({ Self.time($0) }) else { return nil }
-        (self.label, self.movedAt) = (parts.joined(separator: "-"), time)
+        self.label = parts.joined(separator: "-")
+        self.movedAt = time
     }
 
     /// `20261218T051346Z`, which is RFC 3339 without what separates its numbers.

@@ -145,7 +145,8 @@ public struct DataWish: Sendable, Hashable {
     public var directory: String
 
     public init(place: MemberPlace, directory: String) {
-        (self.place, self.directory) = (place, directory)
+        self.place = place
+        self.directory = directory
     }
 }
 
@@ -157,7 +158,8 @@ public struct DataOrigin: Sendable, Hashable, Codable {
     public var token: String
 
     public init(source: String, token: String) {
-        (self.source, self.token) = (source, token)
+        self.source = source
+        self.token = token
     }
 }
 
@@ -293,7 +295,8 @@ public struct MemberProcess: Sendable, Hashable, Codable {
         self.tuning = tuning
         self.engine = engine
         self.origin = origin
-        (self.security, self.certificates) = (security, certificates)
+        self.security = security
+        self.certificates = certificates
     }
 }
 
@@ -305,7 +308,8 @@ public struct MemberEnding: Sendable, Hashable, Codable {
     public var ranFor: Duration?
 
     public init(how: String?, ranFor: Duration?) {
-        (self.how, self.ranFor) = (how, ranFor)
+        self.how = how
+        self.ranFor = ranFor
     }
 }
 

@@ -23,8 +23,10 @@ struct TakenMember: Codable, Hashable, Sendable {
     var program: String?
 
     init(_ process: FoundProcess, _ command: FoundCommand) {
-        (self.dataDirectory, self.name) = (process.dataDirectory, process.name)
-        (self.clientURLs, self.peerURLs) = (process.clientURLs, process.peerURLs)
+        self.dataDirectory = process.dataDirectory
+        self.name = process.name
+        self.clientURLs = process.clientURLs
+        self.peerURLs = process.peerURLs
         self.listenClientURLs = command.urls("listen-client-urls", "http://localhost:2379")
         self.listenPeerURLs = command.urls("listen-peer-urls", "http://localhost:2380")
         self.security = MemberSecurity(

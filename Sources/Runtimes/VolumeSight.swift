@@ -25,7 +25,10 @@ public struct WaitingClaim: Sendable, Hashable {
     public var remedy: String
 
     public init(_ name: String, _ wish: Wish, reason: String, remedy: String) {
-        (self.name, self.wish, self.reason, self.remedy) = (name, wish, reason, remedy)
+        self.name = name
+        self.wish = wish
+        self.reason = reason
+        self.remedy = remedy
     }
 }
 
@@ -38,6 +41,8 @@ public struct VolumeClass: Sendable, Hashable {
     public var ignoresZones: Bool
 
     public init(name: String, deletesVolumes: Bool, ignoresZones: Bool) {
-        (self.name, self.deletesVolumes, self.ignoresZones) = (name, deletesVolumes, ignoresZones)
+        self.name = name
+        self.deletesVolumes = deletesVolumes
+        self.ignoresZones = ignoresZones
     }
 }

@@ -58,7 +58,8 @@ public final class BoltBackend: Backend {
             throw .fatal(error.description)
         }
         try self.openBuckets()
-        (self.changes, self.changedBytes) = (0, 0)
+        self.changes = 0
+        self.changedBytes = 0
     }
 
     /// Commits, and says what of that a copy is to be given.

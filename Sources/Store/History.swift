@@ -35,12 +35,14 @@ struct History: Sendable {
     private(set) var current: Current?
 
     init(_ id: RowID, _ current: Current?) {
-        (self.latest, self.current) = (id, current)
+        self.latest = id
+        self.current = current
     }
 
     mutating func append(_ id: RowID, _ current: Current?) {
         self.older.append(self.latest)
-        (self.latest, self.current) = (id, current)
+        self.latest = id
+        self.current = current
     }
 
     /// The row of the key as a revision left it, unless it was not there.

@@ -29,7 +29,10 @@ struct RowFields {
             default:
                 // Nothing of etcd's; the general reader knows how to pass over it.
                 guard let kv = try? KeyValue(decoding: [UInt8](bytesOf: bytes)) else { return nil }
-                (self.key, self.createRevision, self.version, self.lease) = (kv.key, kv.createRevision, kv.version, kv.lease)
+                self.key = kv.key
+                self.createRevision = kv.createRevision
+                self.version = kv.version
+                self.lease = kv.lease
                 return
             }
         }

@@ -71,7 +71,8 @@ public struct Store: ~Copyable {
     ///
     /// - Throws: ``StoreError/isFatal`` errors alone: of the backend, and where its rows make no sense.
     public init(backend: any Backend, options: Options = Options(), uptime: Duration = .zero) throws(StoreError) {
-        (self.backend, self.options) = (backend, options)
+        self.backend = backend
+        self.options = options
         try self.load(uptime: uptime)
     }
 

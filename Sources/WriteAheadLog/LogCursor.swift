@@ -58,7 +58,10 @@ public struct LogCursor: Sendable {
 
     /// - Parameter names: Segments without a gap between them.
     init(_ names: [SegmentName], in directory: String, disk: any Disk, _ configuration: WALConfiguration) {
-        (self.names, self.directory, self.disk, self.configuration) = (names, directory, disk, configuration)
+        self.names = names
+        self.directory = directory
+        self.disk = disk
+        self.configuration = configuration
         // Nothing comes before the first segment of all. Before another, its first record says what did.
         self.crc = names.first?.sequence == 0 ? 0 : nil
     }
@@ -91,7 +94,8 @@ public struct LogCursor: Sendable {
 
     private mutating func openSegment() throws(WALError) {
         self.window = try FileWindow("\(self.directory)/\(self.names[self.current])", disk: self.disk)
-        (self.offset, self.recordsOfSegment) = (0, 0)
+        self.offset = 0
+        self.recordsOfSegment = 0
     }
 
     /// Nil where no good record follows.

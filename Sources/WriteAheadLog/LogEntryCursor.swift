@@ -37,7 +37,10 @@ public struct LogEntryCursor: Sendable {
     private var index: UInt64
 
     fileprivate init(_ cursor: LogCursor, after start: UInt64, upTo last: UInt64, _ replacements: Replacements) {
-        (self.cursor, self.start, self.last, self.replacements) = (cursor, start, last, replacements)
+        self.cursor = cursor
+        self.start = start
+        self.last = last
+        self.replacements = replacements
         self.index = start
     }
 

@@ -28,7 +28,9 @@ public struct LogFollower {
     /// - Parameter index: Where to begin: the first record given is at or before the entry that follows this one.
     public init(_ directory: String, after index: UInt64, disk: any Disk) throws(WALError) {
         let names = try LogReader.names(directory, from: index, disk: disk)
-        (self.directory, self.disk, self.name) = (directory, disk, names[0])
+        self.directory = directory
+        self.disk = disk
+        self.name = names[0]
         self.file = try Self.open(names[0], directory, disk)
         self.crc = names[0].sequence == 0 ? 0 : nil
     }
@@ -111,7 +113,8 @@ public struct LogFollower {
         }
         try WALError.onDisk { () throws(DiskError) in try self.file.close() }
         self.file = try Self.open(next, self.directory, self.disk)
-        (self.name, self.offset) = (next, 0)
+        self.name = next
+        self.offset = 0
     }
 
     private static func open(_ name: SegmentName, _ directory: String, _ disk: any Disk) throws(WALError) -> any DiskFile {

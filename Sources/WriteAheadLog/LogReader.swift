@@ -84,6 +84,8 @@ public struct WALConfiguration: Sendable, Hashable {
     public var preallocates = true
 
     public init(segmentBytes: Int64 = 64_000_000, commitIsDurable: Bool = false, preallocates: Bool = true) {
-        (self.segmentBytes, self.commitIsDurable, self.preallocates) = (segmentBytes, commitIsDurable, preallocates)
+        self.segmentBytes = segmentBytes
+        self.commitIsDurable = commitIsDurable
+        self.preallocates = preallocates
     }
 }

@@ -109,7 +109,8 @@ extension LogSurvey {
             }
             self.firstIndex = entry.index
         }
-        (self.lastIndex, self.lastTerm) = (entry.index, entry.term)
+        self.lastIndex = entry.index
+        self.lastTerm = entry.term
         self.entryRecords += 1
         let place = self.place(of: item)
         let known = self.segments[place].indexes ?? entry.index...entry.index

@@ -7,7 +7,9 @@ struct VarintReader {
     let end: Int
 
     init(_ bytes: [UInt8], _ range: Range<Int>) {
-        (self.bytes, self.place, self.end) = (bytes, range.lowerBound, range.upperBound)
+        self.bytes = bytes
+        self.place = range.lowerBound
+        self.end = range.upperBound
     }
 
     var isAtEnd: Bool { self.place == self.end }
@@ -108,7 +110,10 @@ struct EntryView {
         }
         // A hard state would read as the entry of a change of members with no data.
         guard kind == .normal || !reader.isAtEnd else { return nil }
-        (self.kind, self.term, self.index, self.data) = (kind, term, index, reader.place..<reader.end)
+        self.kind = kind
+        self.term = term
+        self.index = index
+        self.data = reader.place..<reader.end
     }
 
     func entry(_ bytes: [UInt8]) -> RaftEntry {

@@ -7,7 +7,8 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
     public var index: UInt64
 
     public init(sequence: UInt64, index: UInt64) {
-        (self.sequence, self.index) = (sequence, index)
+        self.sequence = sequence
+        self.index = index
     }
 
     /// Nil for any other file name.

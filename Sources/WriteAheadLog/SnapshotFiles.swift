@@ -8,7 +8,8 @@ public struct SnapshotFiles: Sendable {
     private let disk: any Disk
 
     public init(_ directory: String, disk: any Disk) {
-        (self.directory, self.disk) = (directory, disk)
+        self.directory = directory
+        self.disk = disk
     }
 
     /// Writes a state durably: under a temporary name, synced, renamed, the directory synced.

@@ -12,7 +12,10 @@ public struct WALError: DiskFailure, Hashable, CustomStringConvertible {
     public var cause: DiskError?
 
     public init(_ code: Code, _ path: String, at offset: Int64? = nil, _ message: String) {
-        (self.code, self.path, self.offset, self.message) = (code, path, offset, message)
+        self.code = code
+        self.path = path
+        self.offset = offset
+        self.message = message
     }
 
     public init(_ error: DiskError) {

@@ -22,9 +22,15 @@ public final class WriteAheadLog {
         _ directory: String, _ disk: any Disk, _ configuration: WALConfiguration, _ contents: LogContents,
         _ segments: [(name: SegmentName, file: any DiskFile)], offset: Int64, crc: UInt32
     ) {
-        (self.directory, self.disk, self.configuration, self.segments) = (directory, disk, configuration, segments)
-        (self.metadata, self.state, self.lastIndex) = (contents.metadata, contents.state, contents.lastIndex)
-        (self.offset, self.crc) = (offset, crc)
+        self.directory = directory
+        self.disk = disk
+        self.configuration = configuration
+        self.segments = segments
+        self.metadata = contents.metadata
+        self.state = contents.state
+        self.lastIndex = contents.lastIndex
+        self.offset = offset
+        self.crc = crc
     }
 
     // MARK: Opening
@@ -121,7 +127,9 @@ public final class WriteAheadLog {
         mutating func add(_ item: LogItem) {
             self.last = Int(item.offset)
             if item.segment != self.segment {
-                (self.segment, self.entries, self.settled) = (item.segment, [], 0)
+                self.segment = item.segment
+                self.entries = []
+                self.settled = 0
                 (self.run, self.runBefore, self.isInRun) = (self.last, self.last, false)
             }
             if case .entry = item.kind {
@@ -272,7 +280,8 @@ public final class WriteAheadLog {
             return file
         }
         self.segments.append((name, file))
-        (self.offset, self.crc) = (Int64(header.count), crc)
+        self.offset = Int64(header.count)
+        self.crc = crc
     }
 
     /// Removes the segments that reading from a snapshot at `index` does not need. Oldest first, each made durable before

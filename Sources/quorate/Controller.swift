@@ -344,7 +344,8 @@ private struct Plans: PlanProvider {
         _ objects: ObjectReader, _ eyes: LiveEyes, _ files: SpecFiles, _ clock: SystemClock, _ disk: RealDisk,
         _ options: RunOptions, archives: any Disk
     ) {
-        (self.files, self.archives) = (files, archives)
+        self.files = files
+        self.archives = archives
         self.plans = ClusterPlans(
             objects: objects, eyes: eyes, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) })
@@ -378,7 +379,8 @@ private final class LiveScreen: Sendable {
     private let screen = Mutex(Screen())
 
     init(client: any StoreClient, clock: SystemClock) {
-        (self.client, self.clock) = (client, clock)
+        self.client = client
+        self.clock = clock
     }
 
     func run() async {

@@ -12,7 +12,8 @@ struct ObjectTarget: Sendable, Hashable {
     init(_ word: String?, _ name: String?) throws(ValidationError) {
         guard let word, word != "all" else {
             guard name == nil else { throw ValidationError("\"all\" is every object: leave out the name.") }
-            (self.kinds, self.name) = (ResourceKind.allCases, nil)
+            self.kinds = ResourceKind.allCases
+            self.name = nil
             return
         }
         let parts = word.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
@@ -38,13 +39,15 @@ struct ObjectName: Sendable, Hashable {
     /// - Parameter mayBeCluster: Whether a word alone is a cluster's name.
     init(_ word: String, _ name: String?, mayBeCluster: Bool = false) throws(ValidationError) {
         if mayBeCluster, name == nil, !word.contains("/"), ResourceKind(argument: word) == nil {
-            (self.kind, self.name) = (.cluster, word)
+            self.kind = .cluster
+            self.name = word
             return
         }
         let target = try ObjectTarget(word, name)
         guard target.kinds.count == 1, let name = target.name else {
             throw ValidationError("Say which one, such as \(target.kinds[0].rawValue)/NAME.")
         }
-        (self.kind, self.name) = (target.kinds[0], name)
+        self.kind = target.kinds[0]
+        self.name = name
     }
 }

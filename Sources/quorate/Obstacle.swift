@@ -9,7 +9,8 @@ struct Obstacle: Hashable {
     var detail: String
 
     init(_ summary: String, detail: String? = nil) {
-        (self.summary, self.detail) = (summary, detail ?? summary)
+        self.summary = summary
+        self.detail = detail ?? summary
     }
 
     /// After so long without news the controller is not ready. A watch that ends begins anew within seconds.

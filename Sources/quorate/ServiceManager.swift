@@ -72,7 +72,8 @@ final class ServiceNews: Service {
     /// - Parameter servers: How many there are. Each calls ``serverRuns()`` once.
     init(_ manager: ServiceManager, servers: Int, warn: @escaping @Sendable (String) -> Void) {
         self.awaited = Atomic(servers)
-        (self.manager, self.warn) = (manager, warn)
+        self.manager = manager
+        self.warn = warn
     }
 
     func serverRuns() {

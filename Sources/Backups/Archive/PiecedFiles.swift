@@ -34,7 +34,8 @@ public final class PiecedFiles: BackupFiles {
 
     /// - Parameter readsAtOnce: How many pieces are read at the same time, each on a thread. A segment can have hundreds.
     public init(_ files: any BackupFiles, readsAtOnce: Int = 1) {
-        (self.files, self.readsAtOnce) = (files, max(1, readsAtOnce))
+        self.files = files
+        self.readsAtOnce = max(1, readsAtOnce)
     }
 
     /// What the pieces of a segment hold, up to the first that is missing, damaged or does not follow the one before.

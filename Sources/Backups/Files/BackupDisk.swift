@@ -21,7 +21,8 @@ public struct BackupDisk: Disk {
     ///   - keeps: For how long what was fetched is kept after its file was closed. Nil for as long as this disk is there, as
     ///     suits a command: then a directory, too, stays as it was when it was first looked at, and is listed once.
     public init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
-        (self.disk, self.stores) = (disk, stores)
+        self.disk = disk
+        self.stores = stores
         self.fetched = FetchedFiles(ScratchBlocks(scratch, disk), keeps: keeps)
         self.listings = keeps == nil ? Listings() : nil
     }
@@ -164,7 +165,9 @@ private final class StoredFile: DiskFile {
     private let order = Mutex(ReadOrder())
 
     init(_ path: String, _ file: FetchedFile, _ files: FetchedFiles) {
-        (self.path, self.file, self.files) = (path, file, files)
+        self.path = path
+        self.file = file
+        self.files = files
     }
 
     deinit {

@@ -22,7 +22,9 @@ public struct DirectoryFiles: BackupFiles {
     public init(
         path: String, disk: any Disk, freeBytes: @escaping @Sendable (_ path: String) -> Int64? = Platform.freeBytes(at:)
     ) {
-        (self.path, self.disk, self.free) = (SnapshotLocation.absolute(path), disk, freeBytes)
+        self.path = SnapshotLocation.absolute(path)
+        self.disk = disk
+        self.free = freeBytes
     }
 
     public var uri: String { SnapshotLocation(path: self.path).uri }
@@ -304,7 +306,9 @@ struct FileName: Sendable, Hashable {
 
     init(_ name: String) {
         let start = name.utf8.lastIndex(of: UInt8(ascii: "/")).map { name.utf8.index(after: $0) } ?? name.startIndex
-        (self.name, self.folder, self.leaf) = (name, String(name[..<start]), String(name[start...]))
+        self.name = name
+        self.folder = String(name[..<start])
+        self.leaf = String(name[start...])
     }
 
     init(checking name: String) throws(BackupError) {
@@ -369,7 +373,8 @@ private final class DirectoryUpload: BackupUpload {
     private let state: Mutex<State>
 
     init(_ place: FileName, _ files: DirectoryFiles, _ file: any DiskFile) {
-        (self.place, self.files) = (place, files)
+        self.place = place
+        self.files = files
         self.state = Mutex(State(file: file))
     }
 

@@ -28,7 +28,8 @@ final class FetchedFiles: Sendable {
     private let state = Mutex(State())
 
     init(_ scratch: ScratchBlocks, keeps: Duration?) {
-        (self.scratch, self.keeps) = (scratch, keeps)
+        self.scratch = scratch
+        self.keeps = keeps
     }
 
     func open(_ file: BackupFile, of files: any BackupFiles) -> FetchedFile {
@@ -104,7 +105,9 @@ final class FetchedFile: Sendable {
     private let blocks = Mutex(Blocks())
 
     init(_ file: BackupFile, of files: any BackupFiles, _ scratch: ScratchBlocks) {
-        (self.file, self.files, self.scratch) = (file, files, scratch)
+        self.file = file
+        self.files = files
+        self.scratch = scratch
     }
 
     deinit {
@@ -197,7 +200,8 @@ final class ScratchBlocks: Sendable {
     private let state = Mutex(State())
 
     init(_ directory: String, _ disk: any Disk) {
-        (self.directory, self.disk) = (directory, disk)
+        self.directory = directory
+        self.disk = disk
     }
 
     /// - Returns: The block's place.

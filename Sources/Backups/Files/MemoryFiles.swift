@@ -198,7 +198,9 @@ private final class MemoryUpload: BackupUpload {
     private let name: String
 
     init(_ files: MemoryFiles, _ number: Int, _ name: String) {
-        (self.files, self.number, self.name) = (files, number, name)
+        self.files = files
+        self.number = number
+        self.name = name
     }
 
     func write(_ bytes: [UInt8]) throws(BackupError) { try self.files.write(bytes, to: self.number, self.name) }

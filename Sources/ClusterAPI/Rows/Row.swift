@@ -20,8 +20,13 @@ public struct Row<Object>: Sendable {
         where isOfInterest: (@Sendable (Object) -> Bool)? = nil,
         _ value: @escaping @Sendable (Object, Timestamp) -> Shown
     ) {
-        (self.name, self.help, self.inCommands, self.inAPI, self.printed) = (name, help, commands, api, printed)
-        (self.isOfInterest, self.value) = (isOfInterest, value)
+        self.name = name
+        self.help = help
+        self.inCommands = commands
+        self.inAPI = api
+        self.printed = printed
+        self.isOfInterest = isOfInterest
+        self.value = value
     }
 }
 
@@ -42,7 +47,9 @@ public struct PrinterColumn: Sendable, Hashable {
     public var isLast: Bool
 
     public init(_ type: String, _ path: String, isLast: Bool = false) {
-        (self.type, self.path, self.isLast) = (type, path, isLast)
+        self.type = type
+        self.path = path
+        self.isLast = isLast
     }
 }
 

@@ -121,7 +121,8 @@ struct FedObject<Object: AdmittedResource> {
 extension FedObject {
     /// - Parameter object: As the store is to have it.
     init(_ object: Object) {
-        (self.object, self.refusal) = (object, object.metadata.annotations[SpecRefusal.annotation])
+        self.object = object
+        self.refusal = object.metadata.annotations[SpecRefusal.annotation]
     }
 
     /// What Kubernetes must have of the object before the controller works with it: what was accepted, the controller's notes,
@@ -183,7 +184,8 @@ struct AcceptedSpec {
     var uid: String
     var spec: Node
 
-    init(uid: String, spec: Node) { (self.uid, self.spec) = (uid, spec) }
+    init(uid: String, spec: Node) { self.uid = uid
+    self.spec = spec }
 
     /// Nil where nothing was accepted of that object.
     init?(of document: Node) {

@@ -31,7 +31,9 @@ final class KubernetesEvents: Sendable {
     private let state = Mutex(State())
 
     init(_ client: KubernetesClient, clock: any WallClock, log: Logger) {
-        (self.client, self.clock, self.log) = (client, clock, log)
+        self.client = client
+        self.clock = clock
+        self.log = log
     }
 
     /// - Parameters:

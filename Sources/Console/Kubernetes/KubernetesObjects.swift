@@ -61,7 +61,8 @@ struct PushedWrite {
         case .record: self.object = nil
         case .event, .local: return nil
         }
-        (self.index, self.key) = (index, key)
+        self.index = index
+        self.key = key
     }
 }
 

@@ -70,8 +70,12 @@ public final class PushedStore: Sendable {
         _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
         clock: any WallClock, log: Logger
     ) {
-        (self.store, self.client, self.clock, self.log) = (store, client, clock, log)
-        (self.namespace, self.watched) = (namespace, watched)
+        self.store = store
+        self.client = client
+        self.clock = clock
+        self.log = log
+        self.namespace = namespace
+        self.watched = watched
         self.records = SecretRecords(client, namespace: namespace)
         self.events = KubernetesEvents(client, clock: clock, log: log)
     }

@@ -24,7 +24,8 @@ final class SecretRecords: Sendable {
     private let state = Mutex(State())
 
     init(_ client: KubernetesClient, namespace: String) {
-        (self.client, self.namespace) = (client, namespace)
+        self.client = client
+        self.namespace = namespace
     }
 
     subscript(key: String) -> [UInt8]? { self.state.withLock { $0.records[key]?.value } }

@@ -24,7 +24,8 @@ public final class ConnectionBounds: Sendable {
     ///     all clients are one.
     ///   - handshakes: Those of TLS that may be under way at once; a quarter of them of one address.
     public init(connections: Int, handshakes: Int) {
-        (self.connections, self.handshakes) = (connections, handshakes)
+        self.connections = connections
+        self.handshakes = handshakes
     }
 
     /// - Returns: Whether a new connection may stay. It is counted until it closes.

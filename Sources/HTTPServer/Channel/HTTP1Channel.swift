@@ -98,7 +98,9 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         guard self.phase != .ended else { return }
         switch self.unwrapInboundIn(data) {
         case .head(let head):
-            (self.phase, self.head, self.body) = (.receiving, head, [])
+            self.phase = .receiving
+            self.head = head
+            self.body = []
             self.silentSince = .now()
         case .body(let part):
             // The rest of what is too large is read too: a client reads its answer when it has sent everything.
@@ -116,7 +118,9 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         guard let head = self.head else { return }
         let request = HTTP1Request(
             method: head.method, target: head.uri, headers: head.headers, body: self.body, peer: self.peer)
-        (self.phase, self.body, self.departure) = (.asked, [], request.departure)
+        self.phase = .asked
+        self.body = []
+        self.departure = request.departure
         self.presence.isUsed()
         let channel = NIOLoopBound(self, eventLoop: context.eventLoop)
         self.handler(request) { response in
@@ -201,7 +205,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.isWritten = true
         guard context.channel.isWritable else { return context.flush() }
         self.isWritten = false
-        (self.stream, self.departure) = (nil, nil)
+        self.stream = nil
+        self.departure = nil
         self.silentSince = .now()
         self.phase = self.isLast || self.isDraining ? .ended : .idle
         self.presence.isIdle(since: self.silentSince)
@@ -237,7 +242,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
 
     func tick(_ now: NIODeadline) {
         let untaken = (try? self.context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-        if untaken != self.untaken { (self.untaken, self.silentSince) = (untaken, now) }
+        if untaken != self.untaken { self.untaken = untaken
+        self.silentSince = now }
         if self.isInUse(now) { self.presence.isUsed() } else { self.presence.isIdle(since: self.silentSince) }
         // Where nothing waits for the client, it waits for us.
         if self.phase == .asked || self.phase == .answering, untaken == 0 { return }

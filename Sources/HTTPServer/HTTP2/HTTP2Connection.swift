@@ -98,7 +98,8 @@ struct HTTP2Connection {
         self.outputMark = limits.outputMark
         self.keepalive = configuration.keepalive
         self.now = now
-        (self.startedAt, self.lastReceivedAt) = (now, now)
+        self.startedAt = now
+        self.lastReceivedAt = now
         self.control = RateLimit(burst: limits.controlBurst, perSecond: limits.controlPerSecond, now: now)
         self.resets = RateLimit(burst: limits.resetBurst, perSecond: limits.resetsPerSecond, now: now)
         self.pingPolicy = PingPolicy(configuration.keepalive)

@@ -12,7 +12,8 @@ struct HTTP2Error: Error, Hashable, CustomStringConvertible {
     var reason: String
 
     init(_ code: HTTP2ErrorCode, _ reason: String) {
-        (self.code, self.reason) = (code, reason)
+        self.code = code
+        self.reason = reason
     }
 
     var description: String { "\(self.code): \(self.reason)" }

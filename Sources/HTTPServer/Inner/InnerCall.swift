@@ -44,8 +44,11 @@ final class InnerCall: LoopConnection {
 
     /// - Parameter route: The method's number.
     init(_ server: HTTPServer, _ connections: LoopConnections, route: Int, _ request: InnerRequest, _ caller: Caller) {
-        (self.server, self.connections, self.route) = (server, connections, route)
-        (self.request, self.caller) = (request, caller)
+        self.server = server
+        self.connections = connections
+        self.route = route
+        self.request = request
+        self.caller = caller
     }
 
     private var counter: CallCounter { self.connections.counter }
@@ -85,7 +88,8 @@ final class InnerCall: LoopConnection {
         case (.serverStream(let factory), nil), (.bidirectional(let factory), nil):
             self.phase = .streaming
             let call = StreamCall(context: context, marks: self.limits)
-            (self.stream, self.handler) = (call, factory(call))
+            self.stream = call
+            self.handler = factory(call)
         default: self.finish(GRPCStatus(.internal, "a call of one message was made as a stream, or a stream as such a call"))
         }
         self.server.methods.roundEnded?()

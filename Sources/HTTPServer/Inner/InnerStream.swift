@@ -10,7 +10,8 @@ public struct InnerRequest: Sendable {
     public var commonName: String?
 
     public init(metadata: [(String, String)] = [], commonName: String? = nil) {
-        (self.metadata, self.commonName) = (metadata, commonName)
+        self.metadata = metadata
+        self.commonName = commonName
     }
 }
 
@@ -84,7 +85,8 @@ struct InnerPlace: Sendable {
     private let call: NIOLoopBoundBox<InnerCall?>
 
     init(mailbox: LoopMailbox, route: Int) {
-        (self.mailbox, self.route) = (mailbox, route)
+        self.mailbox = mailbox
+        self.route = route
         self.call = .makeEmptyBox(eventLoop: mailbox.loop)
     }
 

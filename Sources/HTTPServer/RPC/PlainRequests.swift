@@ -28,7 +28,8 @@ struct PlainRequest {
     /// Told when the client has read enough to be sent more.
     var waiting: [EventLoopPromise<Void>] = []
 
-    init(_ head: RequestHead, at now: NIODeadline) { (self.head, self.since) = (head, now) }
+    init(_ head: RequestHead, at now: NIODeadline) { self.head = head
+    self.since = now }
 }
 
 /// The requests of a connection that are not gRPC. They go to the handler that those over HTTP/1 go to.

@@ -13,7 +13,8 @@ struct ConcurrencyServices: Sendable {
 
     /// - Parameter leader: Whether the member knows who leads.
     init(_ calls: OwnCalls, leader: Sign) {
-        (self.calls, self.leader) = (calls, leader)
+        self.calls = calls
+        self.leader = leader
     }
 
     /// The methods of these services beside the others.
@@ -107,7 +108,9 @@ private final class LeaderObserver: StreamHandler {
     private let state = Mutex(State())
 
     init(_ call: StreamCall, _ calls: OwnCalls, isRefused: Bool) {
-        (self.call, self.calls, self.isRefused) = (call, calls, isRefused)
+        self.call = call
+        self.calls = calls
+        self.isRefused = isRefused
     }
 
     func received(_ message: RawSpan) -> StreamDemand {

@@ -12,7 +12,9 @@ struct KeyQueue: Sendable {
     let prefix: [UInt8]
 
     init(_ calls: OwnCalls, as who: Credentials?, name: [UInt8]) {
-        (self.calls, self.who, self.prefix) = (calls, who, name + [UInt8(ascii: "/")])
+        self.calls = calls
+        self.who = who
+        self.prefix = name + [UInt8(ascii: "/")]
     }
 
     /// The key of a lease.

@@ -25,7 +25,8 @@ final class DiskMeter: Sendable {
     private let note: @Sendable (Chronicle.Event) -> Void
 
     init(_ clock: any WallClock, note: @escaping @Sendable (Chronicle.Event) -> Void = { _ in }) {
-        (self.clock, self.note) = (clock, note)
+        self.clock = clock
+        self.note = note
     }
 
     var figures: Figures { self.state.withLock { $0.figures } }
@@ -104,7 +105,9 @@ private final class MeteredFile: DiskFile {
     private let meter: DiskMeter
 
     init(_ file: any DiskFile, _ kind: Kind, _ meter: DiskMeter) {
-        (self.file, self.kind, self.meter) = (file, kind, meter)
+        self.file = file
+        self.kind = kind
+        self.meter = meter
     }
 
     var path: String { self.file.path }

@@ -18,7 +18,9 @@ struct Histogram: Sendable, Hashable {
     /// - Parameter counts: One more than there are bounds.
     init(bounds: [Double], counts: [UInt64], sum: Double) {
         precondition(counts.count == bounds.count + 1, "the last count is of what is above all bounds")
-        (self.bounds, self.counts, self.sum) = (bounds, counts, sum)
+        self.bounds = bounds
+        self.counts = counts
+        self.sum = sum
     }
 
     mutating func observe(_ duration: Duration) {

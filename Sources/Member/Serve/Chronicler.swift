@@ -19,7 +19,8 @@ struct Chronicler {
         _ log: @escaping @Sendable (MemberLogLine) -> Void
     ) {
         let uptime = clock.uptime()
-        (self.chronicle, self.log) = (core.chronicle(at: uptime), log)
+        self.chronicle = core.chronicle(at: uptime)
+        self.log = log
         log(core.startLine(version: core.configuration.level.server, isJoining: isJoining, took: uptime - opening))
     }
 

@@ -24,9 +24,14 @@ public final class MemberServer: Sendable {
         _ mailbox: Mailbox<MemberMessage>, _ server: HTTPServer, _ metricsServer: SideServers?,
         _ group: MultiThreadedEventLoopGroup, _ opened: Opened, _ ticks: RepeatedTask, _ addresses: [String]
     ) {
-        (self.mailbox, self.server, self.metricsServer) = (mailbox, server, metricsServer)
-        (self.group, self.ticks, self.clientAddresses) = (group, ticks, addresses)
-        (self.transport, self.remarks) = (opened.transport, opened.remarks)
+        self.mailbox = mailbox
+        self.server = server
+        self.metricsServer = metricsServer
+        self.group = group
+        self.ticks = ticks
+        self.clientAddresses = addresses
+        self.transport = opened.transport
+        self.remarks = opened.remarks
     }
 
     /// What comes of a data directory besides the thread that has it.

@@ -16,7 +16,8 @@ struct MemberServices: Sendable {
     private let streams = StreamNumbers()
 
     init(mailbox: Mailbox<MemberMessage>, peers: PeerMeter) {
-        (self.mailbox, self.peers) = (mailbox, peers)
+        self.mailbox = mailbox
+        self.peers = peers
     }
 
     var methods: MethodTable {
@@ -75,7 +76,9 @@ private final class RequestStream: StreamHandler {
         _ mailbox: Mailbox<MemberMessage>, _ id: StreamID,
         _ decode: @escaping @Sendable (ArraySlice<UInt8>) throws(WireError) -> MemberMessage
     ) {
-        (self.mailbox, self.id, self.decode) = (mailbox, id, decode)
+        self.mailbox = mailbox
+        self.id = id
+        self.decode = decode
     }
 
     func received(_ message: RawSpan) -> StreamDemand {

@@ -48,8 +48,12 @@ struct MemberThread: ~Copyable {
     ) {
         self.core = core
         self.chronicler = chronicler
-        (self.mailbox, self.leader, self.users) = (services.mailbox, services.leader, services.users)
-        (self.server, self.transport, self.clock) = (server, transport, clock)
+        self.mailbox = services.mailbox
+        self.leader = services.leader
+        self.users = services.users
+        self.server = server
+        self.transport = transport
+        self.clock = clock
     }
 
     /// Runs until it is told to stop, or cannot go on.

@@ -36,7 +36,9 @@ final class PasswordThreads: Sendable {
     private let state = Mutex(State())
 
     init(number: Int, limits: Limits = Limits(), clock: any WallClock = SystemClock()) {
-        (self.number, self.limits, self.clock) = (number, limits, clock)
+        self.number = number
+        self.limits = limits
+        self.clock = clock
     }
 
     /// - Parameters:

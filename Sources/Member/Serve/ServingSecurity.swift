@@ -81,7 +81,9 @@ private struct AutomaticCertificates {
     let now: Timestamp
 
     init(_ configuration: MemberConfiguration, _ disk: any Disk, _ clock: any WallClock) {
-        (self.configuration, self.disk, self.now) = (configuration, disk, clock.now())
+        self.configuration = configuration
+        self.disk = disk
+        self.now = clock.now()
     }
 
     /// The same settings, with a certificate where they ask for one and name none. As with etcd nothing is then left of the

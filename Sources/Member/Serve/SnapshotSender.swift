@@ -19,7 +19,8 @@ final class SnapshotSender: StreamHandler {
     private let signals = Mailbox<Signal>()
 
     init(_ call: StreamCall, _ mailbox: Mailbox<MemberMessage>) {
-        (self.call, self.mailbox) = (call, mailbox)
+        self.call = call
+        self.mailbox = mailbox
     }
 
     func received(_ message: RawSpan) -> StreamDemand {

@@ -35,7 +35,8 @@ struct Waiters {
 
     /// Removes all.
     mutating func removeAll() -> [Waiter] {
-        defer { (self.slots, self.free) = ([], []) }
+        defer { self.slots = []
+        self.free = [] }
         return self.slots.compactMap(\.waiter)
     }
 }

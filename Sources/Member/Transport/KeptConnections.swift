@@ -45,7 +45,8 @@ struct KeptConnections: Sendable {
     private static let limit = 16
 
     init(_ loop: any EventLoop, _ dialer: PeerDialer) {
-        (self.loop, self.dialer) = (loop, dialer)
+        self.loop = loop
+        self.dialer = dialer
         self.peers = NIOLoopBoundBox.makeBoxSendingValue([:], eventLoop: loop)
     }
 

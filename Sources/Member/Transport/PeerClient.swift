@@ -81,11 +81,13 @@ final class AnswerCollector: ChannelInboundHandler {
     private var answer: PeerClient.Answer?
 
     init(_ promise: EventLoopPromise<PeerClient.Answer>?, limit: Int) {
-        (self.promise, self.limit) = (promise, limit)
+        self.promise = promise
+        self.limit = limit
     }
 
     /// For the next answer on a connection that is kept.
-    func expect(_ promise: EventLoopPromise<PeerClient.Answer>) { (self.promise, self.answer) = (promise, nil) }
+    func expect(_ promise: EventLoopPromise<PeerClient.Answer>) { self.promise = promise
+    self.answer = nil }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch self.unwrapInboundIn(data) {

@@ -27,7 +27,9 @@ final class PeerLink {
     private static let maximumPosts = 64
 
     init(_ id: UInt64, urls: [String], _ context: PeerContext) {
-        (self.id, self.urls, self.context) = (id, urls, context)
+        self.id = id
+        self.urls = urls
+        self.context = context
         context.meter.add(id)
         for kind in PeerStreamKind.allCases { self.dial(kind) }
     }
@@ -38,14 +40,17 @@ final class PeerLink {
     /// to TLS says so before it does.
     func update(_ urls: [String]) {
         guard !urls.isEmpty, urls != self.urls else { return }
-        (self.urls, self.picked) = (urls, 0)
+        self.urls = urls
+        self.picked = 0
     }
 
     func end() {
         self.isEnded = true
         self.context.meter.remove(self.id)
         for channel in [self.append, self.message].compactMap({ $0 }) + self.readers.values { channel.close(promise: nil) }
-        (self.append, self.message, self.readers) = (nil, nil, [:])
+        self.append = nil
+        self.message = nil
+        self.readers = [:]
     }
 
     // MARK: Writing
@@ -56,7 +61,8 @@ final class PeerLink {
         let before = kind == .append ? self.append : self.message
         before?.close(promise: nil)
         if kind == .append {
-            (self.append, self.appendEncoder) = (channel, AppendStreamEncoder())
+            self.append = channel
+            self.appendEncoder = AppendStreamEncoder()
         } else {
             self.message = channel
         }

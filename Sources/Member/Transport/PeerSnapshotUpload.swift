@@ -19,7 +19,8 @@ final class PeerSnapshotUpload {
     private var bytes: Int64 = 0
 
     init(_ transport: PeerTransport, _ channel: any Channel) {
-        (self.transport, self.channel) = (transport, channel)
+        self.transport = transport
+        self.channel = channel
         self.backlog = UploadBacklog(channel)
     }
 

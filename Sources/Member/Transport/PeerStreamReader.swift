@@ -24,7 +24,9 @@ final class PeerStreamReader: ChannelInboundHandler {
     private var messages: [RaftMessage] = []
 
     init(_ kind: PeerStreamKind, from peer: UInt64, _ context: PeerContext, opened: @escaping () -> Void) {
-        (self.peer, self.context, self.opened) = (peer, context, opened)
+        self.peer = peer
+        self.context = context
+        self.opened = opened
         let local = context.endpoint.memberID
         self.decoder = kind == .append ? AppendStreamDecoder(local: local, remote: peer) : MessageStreamDecoder()
     }

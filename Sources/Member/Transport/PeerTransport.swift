@@ -45,7 +45,8 @@ final class PeerTransport: Sendable {
         guard let version = ReleaseVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
         let endpoint = PeerEndpoint(clusterID: identity.clusterID, memberID: identity.memberID, version: version)
         let loop = group.next()
-        (self.mailbox, self.meter) = (mailbox, meter)
+        self.mailbox = mailbox
+        self.meter = meter
         self.context = PeerContext(
             endpoint: endpoint, advertised: configuration.initialAdvertisePeerURLs, mailbox: mailbox, dialer: security.dialer,
             loop: loop, meter: meter)
@@ -53,8 +54,10 @@ final class PeerTransport: Sendable {
         self.book = PeerBook(
             memberID: identity.memberID, version: PeerVersion(configuration.level, cluster: nil, storage: nil), remotes: remotes
         )
-        (self.files, self.disk) = (MemberDirectory(configuration, disk).snapshots, disk)
-        (self.group, self.kept) = (group, KeptConnections(loop, security.dialer))
+        self.files = MemberDirectory(configuration, disk).snapshots
+        self.disk = disk
+        self.group = group
+        self.kept = KeptConnections(loop, security.dialer)
         self.links = NIOLoopBoundBox.makeBoxSendingValue([:], eventLoop: loop)
     }
 

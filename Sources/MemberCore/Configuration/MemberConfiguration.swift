@@ -136,7 +136,8 @@ public struct MemberConfiguration: Sendable, Hashable {
         public var peerURLs: [String]
 
         public init(name: String, peerURLs: [String]) {
-            (self.name, self.peerURLs) = (name, peerURLs)
+            self.name = name
+            self.peerURLs = peerURLs
         }
     }
 

@@ -109,7 +109,8 @@ struct MemberReading {
             let names = self.given.map(\.name).joined(separator: ", ")
             self.remarks.append("without effect beside the configuration file \(file): \(names)")
         }
-        (self.given, self.isFile) = ([], true)
+        self.given = []
+        self.isFile = true
     }
 
     mutating func add(file: String, _ bytes: [UInt8]) {

@@ -14,7 +14,9 @@ struct AutoCompactor {
     private var compacted: Int64 = 0
 
     init(_ mode: MemberConfiguration.AutoCompaction, uptime: Duration) {
-        (self.mode, self.last, self.wake) = (mode, uptime, uptime)
+        self.mode = mode
+        self.last = uptime
+        self.wake = uptime
         self.pause = if case .periodic(let period) = mode { period } else { .zero }
     }
 
@@ -38,7 +40,8 @@ struct AutoCompactor {
                 self.wake = uptime + round / 10
             }
             guard isLeader, uptime - self.last >= self.pause, let first = self.noted.first else { return nil }
-            (self.last, self.pause) = (uptime, round)
+            self.last = uptime
+            self.pause = round
             guard first > self.compacted else { return nil }
             self.compacted = first
             return first

@@ -48,8 +48,10 @@ extension Chronicle {
             return []
         }
         defer {
-            (self.leaderless, self.lastLeader) = (nil, (leader, term))
-            (self.elections, self.defeats) = (0, 0)
+            self.leaderless = nil
+            self.lastLeader = (leader, term)
+            self.elections = 0
+            self.defeats = 0
         }
         let wasMissed = self.leaderless?.isTold == true
         guard (leader, term) != self.lastLeader || wasMissed else { return [] }

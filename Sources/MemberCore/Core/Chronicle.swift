@@ -72,8 +72,11 @@ package struct Chronicle: Sendable {
         _ identity: MemberIdentity, electionTimeout: Duration, heartbeatInterval: Duration, members: [ClusterMember],
         uptime: Duration
     ) {
-        (self.identity, self.electionTimeout, self.heartbeatInterval) = (identity, electionTimeout, heartbeatInterval)
-        (self.members, self.lastLook) = (members, uptime)
+        self.identity = identity
+        self.electionTimeout = electionTimeout
+        self.heartbeatInterval = heartbeatInterval
+        self.members = members
+        self.lastLook = uptime
         self.leaderless = Lasting(since: uptime, patience: electionTimeout * 2)
     }
 

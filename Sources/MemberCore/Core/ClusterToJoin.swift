@@ -8,7 +8,9 @@ package struct ClusterToJoin: Sendable {
     package var members: [ClusterMember]
 
     package init(clusterID: UInt64, memberID: UInt64, members: [ClusterMember]) {
-        (self.clusterID, self.memberID, self.members) = (clusterID, memberID, members)
+        self.clusterID = clusterID
+        self.memberID = memberID
+        self.members = members
     }
 
     /// A member has client URLs once it has told the cluster so, and that stood in its log.

@@ -74,7 +74,9 @@ package struct HealthProbes {
         package var isLearner: Bool
 
         package init(alarms: [AlarmType], hasLeader: Bool, isLearner: Bool) {
-            (self.alarms, self.hasLeader, self.isLearner) = (alarms, hasLeader, isLearner)
+            self.alarms = alarms
+            self.hasLeader = hasLeader
+            self.isLearner = isLearner
         }
     }
 

@@ -28,7 +28,8 @@ struct LogStart {
             let found = try place.snapshots.newest(of: candidates)
             self.problems = found.problems
             guard let snapshot = found.snapshot else { throw found.problems[0].error }
-            (self.snapshot, self.confState) = (snapshot, found.state?.metadata.confState ?? ConfState())
+            self.snapshot = snapshot
+            self.confState = found.state?.metadata.confState ?? ConfState()
             if let problem = found.problems.first, try !Self.reaches(applied, from: snapshot, place) { throw problem.error }
         } catch {
             throw MemberError(error)

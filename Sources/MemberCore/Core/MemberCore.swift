@@ -136,7 +136,9 @@ package struct MemberCore: ~Copyable {
 
     package init(_ parts: consuming MemberParts, _ configuration: MemberConfiguration, uptime: Duration) {
         self.configuration = configuration
-        (self.identity, self.files, self.storage) = (parts.identity, parts.files, parts.storage)
+        self.identity = parts.identity
+        self.files = parts.files
+        self.storage = parts.storage
         self.raft = parts.raft
         self.store = parts.store
         let start = planted(.repeatsRequestIDs) ? 0 : parts.firstRequestID
@@ -146,7 +148,9 @@ package struct MemberCore: ~Copyable {
             progressInterval: configuration.watchProgressInterval,
             fragmentBytes: configuration.maximumRequestBytes + 512 << 10)
         self.compactor = AutoCompactor(configuration.autoCompaction, uptime: uptime)
-        (self.uptime, self.leaseTime, self.lastTick) = (uptime, uptime, uptime)
+        self.uptime = uptime
+        self.leaseTime = uptime
+        self.lastTick = uptime
         self.files.recordLoaded(self.store)
     }
 
@@ -169,7 +173,8 @@ package struct MemberCore: ~Copyable {
     ) throws(MemberError) -> Effects {
         // Turns follow each other within a heartbeat. After a suspend, or a long wait for the disk, renewals are still to come.
         self.leaseTime += min(uptime - self.uptime, self.configuration.electionTimeout / 2)
-        (self.uptime, self.now) = (uptime, now)
+        self.uptime = uptime
+        self.now = now
         let hasTicked = self.advanceTime()
         self.resumeTardy()
         for event in events {
@@ -301,7 +306,8 @@ package struct MemberCore: ~Copyable {
         self.updateTokens(passwords)
         self.files.recordLoaded(self.store)
         self.revoking = [:]
-        (self.effects.hasNewMembers, self.isStorageDue) = (true, true)
+        self.effects.hasNewMembers = true
+        self.isStorageDue = true
         guard self.store.appliedIndex == snapshot.metadata.index else {
             throw MemberError(
                 .corrupt,
@@ -324,7 +330,8 @@ package struct MemberCore: ~Copyable {
             self.updateTokens(request.operation, at: entry.index)
         }
         if case .confChange(let change) = content { try self.configure(change, isVoid: result.isFailure) }
-        if content.changesMembers { (self.effects.hasNewMembers, self.isStorageDue) = (true, true) }
+        if content.changesMembers { self.effects.hasNewMembers = true
+        self.isStorageDue = true }
         if case .request(let request) = content, case .leaseRevoke(let revoke) = request.operation {
             self.revoking[revoke.id] = nil
         }

@@ -7,7 +7,8 @@ public struct MemberError: Error, Hashable, CustomStringConvertible {
     public var message: String
 
     public init(_ code: Code, _ message: String) {
-        (self.code, self.message) = (code, message)
+        self.code = code
+        self.message = message
     }
 
     public var description: String { self.message }

@@ -30,10 +30,15 @@ final class MemberFiles {
         log: WriteAheadLog, place: MemberDirectory, backend: BoltBackend, quotaBytes: Int64, lastSnapshot: UInt64,
         hardState: HardState, uptime: Duration
     ) {
-        (self.log, self.place, self.snapshots, self.backend) = (log, place, place.snapshots, backend)
+        self.log = log
+        self.place = place
+        self.snapshots = place.snapshots
+        self.backend = backend
         // etcd's default quota is 2 GiB; less than nothing is none.
         self.quotaBytes = quotaBytes == 0 ? 2 << 30 : quotaBytes < 0 ? .max : quotaBytes
-        (self.lastSnapshot, self.committedAt, self.hardState) = (lastSnapshot, uptime, hardState)
+        self.lastSnapshot = lastSnapshot
+        self.committedAt = uptime
+        self.hardState = hardState
     }
 
     var sizeBytes: Int64 { self.backend.sizeBytes }
@@ -128,7 +133,8 @@ final class MemberFiles {
             if configuration.maximumSnapshots > 0 { try self.snapshots.purge(keeping: configuration.maximumSnapshots) }
             if configuration.maximumLogs > 0 { try self.log.purge(before: index, keeping: configuration.maximumLogs) }
         }
-        (self.lastSnapshot, self.bytesSinceSnapshot) = (index, 0)
+        self.lastSnapshot = index
+        self.bytesSinceSnapshot = 0
     }
 
     /// Whether the database that belongs to a leader's state has come. Where the disk does not say, it has not.
@@ -143,7 +149,8 @@ final class MemberFiles {
             try self.snapshots.save(snapshot)
             try self.log.append(WALSnapshot(index: metadata.index, term: metadata.term, confState: metadata.confState))
         }
-        (self.lastSnapshot, self.bytesSinceSnapshot) = (metadata.index, 0)
+        self.lastSnapshot = metadata.index
+        self.bytesSinceSnapshot = 0
     }
 
     /// Goes on with the database that came with a leader's state. ``save(_:)`` was called, and the hard state that covers

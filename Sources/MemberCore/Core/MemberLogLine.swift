@@ -15,7 +15,9 @@ public struct MemberLogLine: Sendable, Hashable {
     public var fields: [String: String]
 
     public init(_ level: Level, _ message: String, _ fields: [String: String] = [:]) {
-        (self.level, self.message, self.fields) = (level, message, fields)
+        self.level = level
+        self.message = message
+        self.fields = fields
     }
 }
 

@@ -26,7 +26,9 @@ package struct MemberParts: ~Copyable {
         package var uptime: Duration
 
         package init(seed: UInt64, firstRequestID: UInt64, uptime: Duration) {
-            (self.seed, self.firstRequestID, self.uptime) = (seed, firstRequestID, uptime)
+            self.seed = seed
+            self.firstRequestID = firstRequestID
+            self.uptime = uptime
         }
     }
 

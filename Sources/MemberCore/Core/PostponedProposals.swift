@@ -24,7 +24,8 @@ struct PostponedProposals {
     /// All that somebody still waits for, the oldest first. They are here no more.
     mutating func removeAll(at now: Duration) -> [(message: RaftMessage, until: Duration)] {
         let waiting = self.waiting.filter { $0.until > now }
-        (self.waiting, self.bytes) = ([], 0)
+        self.waiting = []
+        self.bytes = 0
         return waiting
     }
 }

@@ -34,7 +34,9 @@ struct Recurrence: Sendable {
     mutating func news(at uptime: Duration) -> News? {
         guard let due, uptime >= due else { return nil }
         if self.unsaid > 0 {
-            defer { (self.unsaid, self.longest, self.due) = (0, .zero, uptime + Self.interval) }
+            defer { self.unsaid = 0
+            self.longest = .zero
+            self.due = uptime + Self.interval }
             return .again(count: self.unsaid, longest: self.longest)
         }
         let total = self.total
@@ -56,7 +58,8 @@ struct Lasting: Sendable {
 
     /// - Parameter patience: For how long it may last without a word.
     init(since: Duration, patience: Duration) {
-        (self.since, self.due) = (since, since + patience)
+        self.since = since
+        self.due = since + patience
     }
 
     /// Whether to tell it now.

@@ -7,7 +7,8 @@ package struct KeyHashes: Sendable {
         var id: UInt64
         var response: HashKVResponse
 
-        package init(id: UInt64, response: HashKVResponse) { (self.id, self.response) = (id, response) }
+        package init(id: UInt64, response: HashKVResponse) { self.id = id
+        self.response = response }
     }
 
     /// Who asked.
@@ -19,7 +20,10 @@ package struct KeyHashes: Sendable {
     var memberCount: Int
 
     package init(memberID: UInt64, own: HashKVResponse, peers: [Peer], memberCount: Int) {
-        (self.memberID, self.own, self.peers, self.memberCount) = (memberID, own, peers, memberCount)
+        self.memberID = memberID
+        self.own = own
+        self.peers = peers
+        self.memberCount = memberCount
     }
 
     /// Those whose keys differ, though they have compacted as far as this member.

@@ -5,7 +5,9 @@ public struct ReleaseVersion: Sendable, Hashable, CustomStringConvertible {
     public var patch: UInt32
 
     public init(_ major: UInt32, _ minor: UInt32, _ patch: UInt32) {
-        (self.major, self.minor, self.patch) = (major, minor, patch)
+        self.major = major
+        self.minor = minor
+        self.patch = patch
     }
 
     /// Reads such as `3.5.1` or `3.6.0-rc.1`.

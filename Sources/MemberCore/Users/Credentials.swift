@@ -10,7 +10,8 @@ package final class Credentials: Sendable {
     package let commonName: String?
 
     package init(token: String?, commonName: String?) {
-        (self.token, self.commonName) = (token, commonName)
+        self.token = token
+        self.commonName = commonName
     }
 
     /// The member itself, and peers that ask on behalf of clients whom they have checked: they may do everything. Nobody else
@@ -27,7 +28,10 @@ package struct PasswordCheck: Sendable {
     package let authRevision: UInt64
 
     package init(caller: MemberCore.Caller, request: AuthenticateRequest, hash: [UInt8], authRevision: UInt64) {
-        (self.caller, self.request, self.hash, self.authRevision) = (caller, request, hash, authRevision)
+        self.caller = caller
+        self.request = request
+        self.hash = hash
+        self.authRevision = authRevision
     }
 }
 

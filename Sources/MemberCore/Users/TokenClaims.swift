@@ -8,7 +8,8 @@ package struct TokenClaims: Sendable, Hashable {
     package var revision: UInt64
 
     package init(user: String, revision: UInt64) {
-        (self.user, self.revision) = (user, revision)
+        self.user = user
+        self.revision = revision
     }
 
     /// - Parameter end: When the token ends.

@@ -61,7 +61,8 @@ package struct WatchStreams {
     private let fragmentBytes: Int
 
     init(progressInterval: Duration, fragmentBytes: Int) {
-        (self.progressInterval, self.fragmentBytes) = (progressInterval, fragmentBytes)
+        self.progressInterval = progressInterval
+        self.fragmentBytes = fragmentBytes
     }
 
     mutating func open(_ stream: StreamID, _ credentials: Credentials? = nil) {

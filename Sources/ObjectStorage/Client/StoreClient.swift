@@ -35,9 +35,13 @@ final class StoreClient: Sendable {
             throw BackupError(.refused, "\(place.uri): the region is no name such as eu-central-1: \(region.prefix(40))")
         }
         let address = try StoreAddress(of: place, region: region, environment: environment)
-        (self.place, self.clock, self.limits, self.pause) = (place, clock, limits, pause)
+        self.place = place
+        self.clock = clock
+        self.limits = limits
+        self.pause = pause
         self.identity = StoreIdentity(place, environment: environment, disk: disk)
-        (self.environment, self.connection) = (environment, connection)
+        self.environment = environment
+        self.connection = connection
         var random = SystemRandomNumberGenerator()
         self.state = Mutex(State(address: address, region: region, random: SeededRandom(seed: random.next())))
     }

@@ -20,7 +20,9 @@ final class StoreIdentity: Sendable {
     }
 
     init(_ place: S3Place, environment: [String: String], disk: any Disk) {
-        (self.place, self.environment, self.disk) = (place, environment, disk)
+        self.place = place
+        self.environment = environment
+        self.disk = disk
     }
 
     /// The key that was used last.

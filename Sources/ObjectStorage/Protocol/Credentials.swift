@@ -17,7 +17,9 @@ struct Credentials: Sendable, Hashable, CustomStringConvertible {
     }
 
     init(key: String, secret: String, token: String? = nil) {
-        (self.key, self.secret, self.token) = (key, secret, token?.isEmpty == true ? nil : token)
+        self.key = key
+        self.secret = secret
+        self.token = token?.isEmpty == true ? nil : token
     }
 
     /// Reads a file in the form of `~/.aws/credentials`.

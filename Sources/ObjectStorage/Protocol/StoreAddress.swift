@@ -25,7 +25,8 @@ struct StoreAddress: Sendable, Hashable {
                 .refused,
                 "\(place.uri): \(source) is \"\(Self.printable(endpoint))\"; expected one such as https://s3.example.com:9000")
         }
-        (self.scheme, self.host) = (parsed.scheme, parsed.host)
+        self.scheme = parsed.scheme
+        self.host = parsed.host
         if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
             throw BackupError(
                 .refused,

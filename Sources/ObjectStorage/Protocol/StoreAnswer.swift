@@ -13,7 +13,9 @@ struct StoreAnswer: Sendable {
 
     /// - Parameter root: The name of the root element that a good answer has; nil where it is no XML.
     init(status: Int, headers: [String: String], body: [UInt8], root: String? = nil) {
-        (self.status, self.headers, self.body) = (status, headers, body)
+        self.status = status
+        self.headers = headers
+        self.body = body
         let isGood = (200..<300).contains(status)
         self.document = isGood && root == nil ? nil : AnswerXML.read(body)
         // Some calls answer 200 at once, and tell of an error later.

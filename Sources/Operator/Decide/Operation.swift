@@ -125,7 +125,8 @@ extension Operation {
         case .snapshot: return nil
         }
         self.step = Step(rawValue: status.step) ?? .start
-        (self.startedAt, self.intent) = (status.startedAt, status.intent)
+        self.startedAt = status.startedAt
+        self.intent = status.intent
     }
 
     var status: OperationStatus {
@@ -156,9 +157,12 @@ extension Restoration {
         self.target = details["target"].flatMap { TargetSpec(detail: $0) } ?? .latest
         self.revision = Int64(details["revision"] ?? "") ?? 0
         self.lastSeen = Int64(details["lastSeen"] ?? "") ?? 0
-        (self.resolved, self.timing) = (details["resolved"], lines("timing"))
-        (self.lostCluster, self.movedAside) = (details["lostCluster"], lines("movedAside"))
-        (self.undone, self.since) = (lines("undone"), Int64(details["since"] ?? "") ?? 0)
+        self.resolved = details["resolved"]
+        self.timing = lines("timing")
+        self.lostCluster = details["lostCluster"]
+        self.movedAside = lines("movedAside")
+        self.undone = lines("undone")
+        self.since = Int64(details["since"] ?? "") ?? 0
     }
 
     fileprivate var details: [String: String] {

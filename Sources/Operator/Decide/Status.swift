@@ -163,7 +163,8 @@ extension Draft {
     /// cluster nothing else changes it.
     mutating func measureArchive() {
         guard self.spec.backup?.archive != nil else {
-            (self.status.backup.archiveLag, self.status.backup.recoveryWindow) = (nil, nil)
+            self.status.backup.archiveLag = nil
+            self.status.backup.recoveryWindow = nil
             return
         }
         guard let archive = self.input.observed.archive else {

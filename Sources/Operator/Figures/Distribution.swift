@@ -7,7 +7,8 @@ public struct Distribution: Sendable, Hashable {
         public var count: Double
 
         public init(upperBound: Double, count: Double) {
-            (self.upperBound, self.count) = (upperBound, count)
+            self.upperBound = upperBound
+            self.count = count
         }
     }
 
@@ -17,7 +18,9 @@ public struct Distribution: Sendable, Hashable {
     public var buckets: [Bucket]
 
     public init(count: Double, sum: Double, buckets: [Bucket]) {
-        (self.count, self.sum, self.buckets) = (count, sum, buckets)
+        self.count = count
+        self.sum = sum
+        self.buckets = buckets
     }
 
     /// The mean; nil where nothing was counted.

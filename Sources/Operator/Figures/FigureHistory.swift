@@ -85,7 +85,8 @@ public struct FigureHistory: Sendable, Hashable {
 
 extension MemberFigures {
     fileprivate mutating func forgetDistributions() {
-        (self.logSyncs, self.backendCommits) = (nil, nil)
+        self.logSyncs = nil
+        self.backendCommits = nil
         if !self.roundTrips.isEmpty { self.roundTrips = [:] }
     }
 }

@@ -40,7 +40,8 @@ final class FigureWatch: Sendable {
 
     /// - Parameter reader: Nil where nobody is to be asked. Then only what machines tell of disks is known.
     init(_ reader: (any MetricsReader)?, _ clock: any WallClock) {
-        (self.reader, self.clock) = (reader, clock)
+        self.reader = reader
+        self.clock = clock
     }
 
     /// The last figures of members, by name. Has those asked whose figures are old.

@@ -19,7 +19,8 @@ extension MemberFigures {
                 roundTrips[peer, default: Histogram()].add(sample, Self.roundTrip)
             }
         }
-        (self.logSyncs, self.backendCommits) = (logSyncs.distribution, backendCommits.distribution)
+        self.logSyncs = logSyncs.distribution
+        self.backendCommits = backendCommits.distribution
         self.roundTrips = roundTrips.compactMapValues(\.distribution)
     }
 

@@ -43,8 +43,11 @@ actor ArchiveSender {
         _ route: LogArchives.Source.Route, to bucket: BackupPlace, in buckets: (any BackupStores)?, disk: any Disk,
         on thread: WorkerThread
     ) {
-        (self.route, self.bucket, self.buckets) = (route, bucket, buckets)
-        (self.disk, self.thread) = (disk, thread)
+        self.route = route
+        self.bucket = bucket
+        self.buckets = buckets
+        self.disk = disk
+        self.thread = thread
     }
 
     /// Returns once nothing is under way on this thread that was begun before.

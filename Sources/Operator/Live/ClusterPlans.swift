@@ -18,8 +18,11 @@ public struct ClusterPlans: Sendable {
         objects: ObjectReader, eyes: any Eyes, clock: any WallClock, baseDirectory: String,
         zones: @escaping @Sendable (String) -> ZoneRules?
     ) {
-        (self.objects, self.eyes, self.clock) = (objects, eyes, clock)
-        (self.baseDirectory, self.zones) = (baseDirectory, zones)
+        self.objects = objects
+        self.eyes = eyes
+        self.clock = clock
+        self.baseDirectory = baseDirectory
+        self.zones = zones
     }
 
     /// - Parameters:

@@ -17,7 +17,8 @@ public struct LostAuthority: Sendable, Hashable {
     public var changesAt: Timestamp
 
     public init(id: String, changesAt: Timestamp) {
-        (self.id, self.changesAt) = (id, changesAt)
+        self.id = id
+        self.changesAt = changesAt
     }
 
     /// Nil where none is lost.

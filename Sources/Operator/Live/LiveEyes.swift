@@ -43,9 +43,14 @@ public struct LiveEyes: Eyes {
         archives: any ArchiveReader, authorities: any CertificateReader, credentials: Credentials, clock: any WallClock,
         clientLooks: ClientLooks?
     ) {
-        (self.runtime, self.connector, self.store, self.archives) = (runtime, connector, store, archives)
+        self.runtime = runtime
+        self.connector = connector
+        self.store = store
+        self.archives = archives
         self.listings = listings
-        (self.authorities, self.credentials, self.clock) = (authorities, credentials, clock)
+        self.authorities = authorities
+        self.credentials = credentials
+        self.clock = clock
         self.clientLooks = clientLooks
     }
 

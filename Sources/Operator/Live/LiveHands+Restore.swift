@@ -176,7 +176,8 @@ private struct MemberData {
     /// Nil where the path is neither.
     init?(at path: String, _ disk: any Disk) throws(DiskError) {
         if try KineSource.isOne(path, disk: disk) {
-            (self.path, self.isTable) = (path, true)
+            self.path = path
+            self.isTable = true
             return
         }
         guard try disk.stat(path)?.isDirectory == true else { return nil }

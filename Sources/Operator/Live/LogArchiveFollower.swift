@@ -33,7 +33,8 @@ actor LogArchiveFollower {
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe Self.thread.asUnownedSerialExecutor() }
 
     init(_ source: LogArchives.Source, disk: any Disk) {
-        (self.source, self.disk) = (source, disk)
+        self.source = source
+        self.disk = disk
         self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk)
         self.awaitsBucket = source.bucket != nil
         self.remote = source.bucket.map { SentArchiveState(bucket: $0.path, spool: source.root) }
@@ -103,7 +104,9 @@ actor LogArchiveFollower {
     }
 
     private func forgetStream() {
-        (self.agreement, self.nextRevision, self.isReady) = (WatchAgreement(), 0, false)
+        self.agreement = WatchAgreement()
+        self.nextRevision = 0
+        self.isReady = false
     }
 
     /// Where the next watch starts; nil while the archive has not caught up.
@@ -117,11 +120,13 @@ actor LogArchiveFollower {
     func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
         if response.canceled {
             // The history since was compacted, or etcd's users are on: it can no longer be compared.
-            (self.nextRevision, self.agreement) = (0, WatchAgreement())
+            self.nextRevision = 0
+            self.agreement = WatchAgreement()
             return true
         }
         if response.created {
-            (self.goal, self.events) = (response.header.revision, [])
+            self.goal = response.header.revision
+            self.events = []
             if self.nextRevision == 0 { self.nextRevision = self.goal + 1 }
             return self.nextRevision > self.goal
         }
@@ -205,7 +210,8 @@ actor LogArchiveFollower {
             self.remote?.receive(error, at: now)
             guard error.isConflict else { return }
             self.archiver.close()
-            (self.awaitsBucket, self.spooled) = (true, nil)
+            self.awaitsBucket = true
+            self.spooled = nil
         }
     }
 

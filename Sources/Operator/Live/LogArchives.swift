@@ -80,7 +80,10 @@ public final class LogArchives: Sendable {
         disk: any Disk, clock: any WallClock, buckets: (any BackupStores)? = nil,
         tell: @escaping @Sendable (String) -> Void = { _ in }
     ) {
-        (self.disk, self.clock, self.buckets, self.tell) = (disk, clock, buckets, tell)
+        self.disk = disk
+        self.clock = clock
+        self.buckets = buckets
+        self.tell = tell
     }
 
     /// From here on, what is asked for is followed: nobody else does, for this controller leads.

@@ -43,8 +43,10 @@ public struct Places: Sendable, Hashable {
             engine: EngineChoice(
                 type: spec.engine.kind == .native ? .native : .etcd, version: spec.engine.version,
                 binaryDirectory: spec.engine.binaryDirectory.map { Self.absolute($0, base) }))
-        (self.cluster.namespace, self.cluster.uid) = (cluster.metadata.namespace, cluster.metadata.uid)
-        (self.cluster.clusterID, self.cluster.token) = (cluster.status.clusterID, cluster.status.token)
+        self.cluster.namespace = cluster.metadata.namespace
+        self.cluster.uid = cluster.metadata.uid
+        self.cluster.clusterID = cluster.status.clusterID
+        self.cluster.token = cluster.status.token
         self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
@@ -109,7 +111,8 @@ extension PodPlace {
         self.tolerations = spec.tolerations?.json
         self.nodeSelector = spec.nodeSelector.isEmpty ? nil : Self.json(spec.nodeSelector)
         self.imagePullSecrets = spec.imagePullSecrets?.json
-        (self.labels, self.annotations) = (spec.labels, spec.annotations)
+        self.labels = spec.labels
+        self.annotations = spec.annotations
         self.clientServiceType = spec.clientService.type.rawValue
         self.clientServiceAnnotations = spec.clientService.annotations
     }

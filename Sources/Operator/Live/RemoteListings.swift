@@ -54,7 +54,8 @@ final class RemoteListings: Sendable {
 
     /// - Parameter lifetime: Zero for those who want to see what is there now.
     init(_ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime) {
-        (self.clock, self.lifetime) = (clock, lifetime)
+        self.clock = clock
+        self.lifetime = lifetime
     }
 
     /// Says that this controller has changed a store, or tried to: it is asked again at the next look.

@@ -32,7 +32,8 @@ struct SentArchiveState: Sendable {
     private(set) var failures = 0
 
     init(bucket: String, spool: String) {
-        (self.bucket, self.spool) = (bucket, spool)
+        self.bucket = bucket
+        self.spool = spool
     }
 
     // MARK: What happens
@@ -40,7 +41,8 @@ struct SentArchiveState: Sendable {
     /// The archive on this machine has grown, or is known to be complete until later.
     mutating func add(_ local: ArchiveObservation, at now: Timestamp) {
         // The entries of another cluster are counted anew.
-        if local.clusterID != self.clusterID { (self.clusterID, self.waiting) = (local.clusterID, WaitingEntries()) }
+        if local.clusterID != self.clusterID { self.clusterID = local.clusterID
+        self.waiting = WaitingEntries() }
         self.waiting.add(local.position.index, at: now)
         // While the bucket has all that there is, what this machine knows of the time holds for it too.
         if self.isOf(local), self.sent?.position == local.position {
@@ -49,7 +51,9 @@ struct SentArchiveState: Sendable {
     }
 
     mutating func receive(_ delivery: ArchiveSender.Delivery, at now: Timestamp) {
-        (self.failures, self.proof, self.loss) = (0, delivery.proof, delivery.loss)
+        self.failures = 0
+        self.proof = delivery.proof
+        self.loss = delivery.loss
         if let sent = delivery.sent {
             let isNew = self.sent?.clusterID != sent.clusterID || self.sent?.base != sent.base
             self.completeUntil = [isNew ? nil : self.completeUntil, sent.completeUntil].compactMap(\.self).max()

@@ -17,7 +17,9 @@ public struct SnapshotStores: Sendable {
         buckets: (any BackupStores)? = nil, disk: any Disk,
         freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:)
     ) {
-        (self.buckets, self.disk, self.freeBytes) = (buckets, disk, freeBytes)
+        self.buckets = buckets
+        self.disk = disk
+        self.freeBytes = freeBytes
     }
 
     public func open(_ place: BackupPlace) -> any SnapshotStore {

@@ -72,10 +72,15 @@ extension ModelCluster.Node {
             name: member.entry.name.isEmpty ? "member-\(id)" : member.entry.name, clientURL: member.endpoint,
             peerURL: member.entry.peerURLs.first ?? "", dataDirectory: "")
         self.init(place: place)
-        (self.isForeign, self.data, self.clusterID, self.memberID) = (true, .present, clusterID, member.entry.id)
+        self.isForeign = true
+        self.data = .present
+        self.clusterID = clusterID
+        self.memberID = member.entry.id
         (self.pid, self.release) = (member.status == nil ? nil : 1, member.status?.version ?? self.release)
         if let status = member.status {
-            (self.dbSize, self.dbSizeInUse, self.applied) = (status.dbSize, status.dbSizeInUse, status.raftAppliedIndex)
+            self.dbSize = status.dbSize
+            self.dbSizeInUse = status.dbSizeInUse
+            self.applied = status.raftAppliedIndex
         }
     }
 }

@@ -9,7 +9,9 @@ extension ModelCluster {
     init(name: String, observed: ObservedCluster, status: EtcdClusterStatus) {
         self.init(name: name)
         // Planned places must not look like existing ones.
-        (self.nextPort, self.nextPid, self.nextID) = (50_000, 1 << 24, 1 << 63)
+        self.nextPort = 50_000
+        self.nextPid = 1 << 24
+        self.nextID = 1 << 63
         let membership = observed.membership ?? observed.adopted?.membership
         var agreement = membership.map { Agreement(id: $0.clusterID, entries: $0.members) }
         for member in observed.adopted?.members ?? [] {

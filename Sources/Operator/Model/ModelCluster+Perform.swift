@@ -169,7 +169,9 @@ extension ModelCluster {
             throw ActionError(action: "TakeOver", reason: "Refused", message: "\(process.name) does not run any more")
         }
         self.nodes[index].place.name = member
-        (self.nodes[index].isForeign, self.nodes[index].found, self.nodes[index].isTakenOver) = (false, nil, true)
+        self.nodes[index].isForeign = false
+        self.nodes[index].found = nil
+        self.nodes[index].isTakenOver = true
         self.nodes.sort { $0.place.name.naturallyPrecedes($1.place.name) }
     }
 
@@ -364,7 +366,8 @@ extension ModelCluster {
         self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
         self[node: member] = node
         guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
-        (self.agreements[index].revision, self.agreements[index].compacted) = (revision, compacted)
+        self.agreements[index].revision = revision
+        self.agreements[index].compacted = compacted
         let hasUsers = self.snapshots.first { $0.uri == uri }?.contents.isAuthEnabled == true
         self.agreements[index].users = hasUsers ? .butRoot : .off
     }

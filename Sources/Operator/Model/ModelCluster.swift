@@ -220,7 +220,8 @@ public struct ModelCluster: Sendable, Hashable {
         for index in self.nodes.indices {
             guard let end = self.nodes[index].historyEnd, end <= now else { continue }
             self.nodes[index].dbSizeInUse -= self.nodes[index].historyBytes
-            (self.nodes[index].historyBytes, self.nodes[index].historyEnd) = (0, nil)
+            self.nodes[index].historyBytes = 0
+            self.nodes[index].historyEnd = nil
         }
     }
 

@@ -10,8 +10,11 @@ public struct MemberRecord: Sendable, Hashable {
     public var isLearner: Bool
 
     public init(id: UInt64, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false) {
-        (self.id, self.name, self.peerURLs) = (id, name, peerURLs)
-        (self.clientURLs, self.isLearner) = (clientURLs, isLearner)
+        self.id = id
+        self.name = name
+        self.peerURLs = peerURLs
+        self.clientURLs = clientURLs
+        self.isLearner = isLearner
     }
 }
 
@@ -78,6 +81,8 @@ public struct DatabaseFacts: Sendable, Hashable {
     public var isSound: Bool { !self.findings.contains(where: \.isDamage) }
 
     init(path: String, fileSize: Int64, modified: Timestamp) {
-        (self.path, self.fileSize, self.modified) = (path, fileSize, modified)
+        self.path = path
+        self.fileSize = fileSize
+        self.modified = modified
     }
 }

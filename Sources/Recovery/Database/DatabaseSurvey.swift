@@ -43,7 +43,10 @@ struct DatabaseSurvey {
     }
 
     private init(source: DatabaseFile, disk: any Disk, keyLimit: Int, progress: ProgressReport?) {
-        (self.source, self.disk, self.keyLimit, self.progress) = (source, disk, keyLimit, progress)
+        self.source = source
+        self.disk = disk
+        self.keyLimit = keyLimit
+        self.progress = progress
     }
 
     private func ledger(_ meta: MetaBucket, _ leases: Set<Int64>?) -> RowLedger {

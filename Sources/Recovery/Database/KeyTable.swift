@@ -41,7 +41,9 @@ struct KeyTable {
     ///   - limit: Keys after which the table keeps to half of what it kept to.
     ///   - part: With `partBits`: which keys it begins with.
     init(limit: Int = KeyTable.standardLimit, part: UInt64 = 0, partBits: Int = 0) {
-        (self.limit, self.part, self.partBits) = (limit, part, partBits)
+        self.limit = limit
+        self.part = part
+        self.partBits = partBits
     }
 
     func covers(_ hash: UInt64) -> Bool {

@@ -92,7 +92,8 @@ extension DatabaseLook {
         guard self.term > 0 else { return }
         let rows = V2Membership(members: self.members.map { ClusterMember(id: $0, peerURLs: []) }, removed: self.removedMembers)
         guard let current = logged.members(at: self.index, snaps, log, rows: rows) else { return }
-        (self.members, self.removedMembers) = (current.members.map(\.id), current.removed)
+        self.members = current.members.map(\.id)
+        self.removedMembers = current.removed
     }
 }
 

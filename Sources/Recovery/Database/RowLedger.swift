@@ -41,7 +41,11 @@ struct RowLedger {
     init(
         file: String, meta: MetaBucket, leases: Set<Int64>?, table: KeyTable = KeyTable(), last: Int64 = .max
     ) {
-        (self.file, self.meta, self.leases, self.table, self.last) = (file, meta, leases, table, last)
+        self.file = file
+        self.meta = meta
+        self.leases = leases
+        self.table = table
+        self.last = last
         self.references = leases == nil ? nil : [:]
         self.old = Self.seed
     }

@@ -58,9 +58,13 @@ public struct Diff: Sendable {
             changes.append(Change(key: key, from: nil, to: state, deletedAt: after.deleted[key]))
         }
         changes.sort { $0.key.lexicographicallyPrecedes($1.key) }
-        (self.old, self.new, self.changes) = (old, new, changes)
-        (self.from, self.to) = (old.point, new.point)
-        (self.fromRevision, self.toRevision) = (old.revision, new.revision)
+        self.old = old
+        self.new = new
+        self.changes = changes
+        self.from = old.point
+        self.to = new.point
+        self.fromRevision = old.revision
+        self.toRevision = new.revision
         self.deletedBefore = after.deleted.filter { after.live[$0.key] == nil && before[$0.key] == nil }.map(\.value)
         self.leases = try new.leases()
     }

@@ -10,7 +10,8 @@ public struct DiffPoint: Sendable, Hashable, CustomStringConvertible {
     public var revision: Int64?
 
     public init(_ path: String, revision: Int64? = nil) {
-        (self.path, self.revision) = (path, revision)
+        self.path = path
+        self.revision = revision
     }
 
     /// Reads `PATH` or `PATH@REVISION`.
@@ -55,23 +56,29 @@ struct OpenedPoint {
 
     /// - Parameter file: Holds the revision in its history.
     init(_ file: DatabaseFile, revision: Int64, disk: any Disk) {
-        (self.point, self.file, self.revision, self.disk) = (DiffPoint(file.path), file, revision, disk)
+        self.point = DiffPoint(file.path)
+        self.file = file
+        self.revision = revision
+        self.disk = disk
     }
 
     /// Finds a database with the moment in its history, or makes one by applying the log to a copy.
     /// - Parameter scratch: A directory for that copy, made where it is needed.
     init(_ point: DiffPoint, scratch: String, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
-        (self.point, self.disk) = (point, disk)
+        self.point = point
+        self.disk = disk
         let evidence = try RestoreEvidence([point.path], disk: disk, progress: progress)
         let newest = evidence.databases.max { ($0.index, $0.revision) < ($1.index, $1.revision) }
         if let newest, let wanted = point.revision, wanted <= newest.revision, wanted >= newest.compactRevision {
-            (self.file, self.revision) = (newest.file, wanted)
+            self.file = newest.file
+            self.revision = wanted
             return
         }
         let request = RestoreRequest(from: [point.path], to: "", target: point.revision.map { .revision($0) } ?? .latest)
         let plan = try RestorePlan(request, evidence)
         if let newest, point.revision == nil, plan.entries.map({ $0.upperBound <= newest.index }) ?? true {
-            (self.file, self.revision) = (newest.file, newest.revision)
+            self.file = newest.file
+            self.revision = newest.revision
             return
         }
         try RecoveryError.onDisk { () throws(DiskError) in try disk.makeDirectory(scratch) }
@@ -79,7 +86,8 @@ struct OpenedPoint {
         if let wanted = point.revision, made.revision < wanted {
             throw RecoveryError(.unreachable, point.path, "revision \(wanted) is not reached: it ends at \(made.revision)")
         }
-        (self.file, self.revision) = (made.file, point.revision ?? made.revision)
+        self.file = made.file
+        self.revision = point.revision ?? made.revision
     }
 
     /// The same database at an earlier revision; nil where that was compacted.

@@ -19,7 +19,8 @@ public struct Undeletion: Sendable {
         public var source = ""
 
         public init(_ keys: KeyRange, at target: RestoreTarget) {
-            (self.keys, self.target) = (keys, target)
+            self.keys = keys
+            self.target = target
         }
     }
 
@@ -113,14 +114,18 @@ public struct Undeletion: Sendable {
         _ question: Question, from old: OpenedPoint, to now: OpenedPoint, _ reasons: [String], progress: ProgressReport?
     ) throws(RecoveryError) {
         let compacted = try now.compactRevision()
-        (self.question, self.compactRevision) = (question, compacted)
+        self.question = question
+        self.compactRevision = compacted
         if let until = question.deletedUntil, until < compacted {
             throw RecoveryError(
                 .unreachable, "",
                 "which revision deleted a key is known from \(compacted) on, not from \(until): what was before is compacted")
         }
         let diff = try Diff(from: old, to: now, keys: question.keys, progress: progress)
-        (self.diff, self.revision, self.seenRevision, self.reasons) = (diff, old.revision, now.revision, reasons)
+        self.diff = diff
+        self.revision = old.revision
+        self.seenRevision = now.revision
+        self.reasons = reasons
         for change in diff.changes { self.add(change, question) }
         let gone = diff.deletedBefore.filter { $0 <= old.revision }
         self.deletedBefore = (gone.count, gone.max() ?? 0)

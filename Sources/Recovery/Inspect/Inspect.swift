@@ -70,7 +70,8 @@ public struct EntryFilter: Sendable, Hashable {
     public var indexes: ClosedRange<UInt64>
 
     public init(keys: KeyRange? = nil, indexes: ClosedRange<UInt64> = 0...UInt64.max) {
-        (self.keys, self.indexes) = (keys, indexes)
+        self.keys = keys
+        self.indexes = indexes
     }
 }
 
@@ -92,8 +93,12 @@ public struct EntryFacts: Sendable, Hashable {
     public var replaces: Bool
 
     init(_ entry: RaftEntry, _ content: EntryContent?, file: String, offset: Int64, replaces: Bool) {
-        (self.index, self.term, self.size) = (entry.index, entry.term, entry.data.count)
-        (self.file, self.offset, self.replaces) = (file, offset, replaces)
+        self.index = entry.index
+        self.term = entry.term
+        self.size = entry.data.count
+        self.file = file
+        self.offset = offset
+        self.replaces = replaces
         self.summary = content?.summary ?? "damaged: no request"
         self.details = content?.details ?? []
         self.requestID = content?.requestID ?? 0

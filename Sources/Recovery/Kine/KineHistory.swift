@@ -105,7 +105,8 @@ struct KineHistory {
     private mutating func loseHistory(before row: KineRow) {
         guard row.id > self.compactRevision else { return }
         self.orphans += 1
-        (self.compactRevision, self.isCompacted) = (row.id, false)
+        self.compactRevision = row.id
+        self.isCompacted = false
     }
 
     /// The lowest version that the first row left of a key can have: it was made by an earlier one, and where the row before

@@ -37,8 +37,11 @@ public final class ArchiveMirror {
         public init(
             base: LogPosition, openedAt: Timestamp, position: LogPosition, completeUntil: Timestamp?, clusterID: UInt64
         ) {
-            (self.base, self.openedAt, self.position) = (base, openedAt, position)
-            (self.completeUntil, self.clusterID) = (completeUntil, clusterID)
+            self.base = base
+            self.openedAt = openedAt
+            self.position = position
+            self.completeUntil = completeUntil
+            self.clusterID = clusterID
         }
     }
 
@@ -49,7 +52,8 @@ public final class ArchiveMirror {
         public var foundAt: Timestamp
 
         public init(message: String, foundAt: Timestamp) {
-            (self.message, self.foundAt) = (message, foundAt)
+            self.message = message
+            self.foundAt = foundAt
         }
     }
 
@@ -92,8 +96,11 @@ public final class ArchiveMirror {
     public init(
         spool: String, files: PiecedFiles, cluster: String, disk: any Disk, settings: Settings = Settings()
     ) {
-        (self.spool, self.files, self.disk) = (ArchiveRoot(spool, disk: disk), files, disk)
-        (self.cluster, self.settings) = (cluster, settings)
+        self.spool = ArchiveRoot(spool, disk: disk)
+        self.files = files
+        self.disk = disk
+        self.cluster = cluster
+        self.settings = settings
     }
 
     /// The archives in the bucket.
@@ -110,8 +117,12 @@ public final class ArchiveMirror {
     public func send(_ spooled: Spooled, isLast: Bool = false, now: Timestamp) throws(ArchiveError) -> Sent? {
         try ArchiveError.wrapping {
             if self.live != spooled.location {
-                (self.live, self.sent, self.waitsSince, self.retained) = (spooled.location, nil, nil, nil)
-                (self.checkedAt, self.loss) = (nil, nil)
+                self.live = spooled.location
+                self.sent = nil
+                self.waitsSince = nil
+                self.retained = nil
+                self.checkedAt = nil
+                self.loss = nil
                 self.whole.remove(spooled.location)
             }
             var budget = Self.budget
@@ -270,9 +281,15 @@ public final class ArchiveMirror {
 
     /// Begins anew with what was looked at.
     func reset(_ archives: [ArchiveLocation: SentArchive]) {
-        (self.archives, self.whole, self.unreadable) = (archives, [], [])
-        (self.live, self.sent, self.waitsSince, self.retained) = (nil, nil, nil, nil)
-        (self.checkedAt, self.loss) = (nil, nil)
+        self.archives = archives
+        self.whole = []
+        self.unreadable = []
+        self.live = nil
+        self.sent = nil
+        self.waitsSince = nil
+        self.retained = nil
+        self.checkedAt = nil
+        self.loss = nil
     }
 
     // MARK: Removing
@@ -289,7 +306,8 @@ public final class ArchiveMirror {
                 try Retirement(root: self.bucket, cluster: self.cluster).run(kept, live: live)
                 try archive.lookAtStart()
                 if self.retained != kept { self.proof = nil }
-                (self.retained, self.mayRemoveMore) = (kept, false)
+                self.retained = kept
+                self.mayRemoveMore = false
             }
             // Before the entry is there, nothing can prove it.
             guard let index = kept.oldest[live.clusterID], index <= sent.position.index else { return nil }

@@ -32,7 +32,8 @@ extension SentArchive {
         }
         guard let next else { return check }
         let segment = try self.segment("\(next)")
-        (self.first, check.next) = (segment, segment)
+        self.first = segment
+        check.next = segment
         // What is left before it stays for as long as a snapshot may lead on from there.
         let isFirst = !names.contains { $0 >= oldest && $0 < segment.name && SegmentName($0) != nil }
         if isFirst || segment.after.index <= needed {

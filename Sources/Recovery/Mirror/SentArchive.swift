@@ -40,8 +40,12 @@ final class SentArchive {
         _ location: ArchiveLocation, spool: SpooledArchive, files: PiecedFiles, settings: ArchiveMirror.Settings,
         writer: String, now: Timestamp
     ) {
-        (self.location, self.spool, self.files, self.settings) = (location, spool, files, settings)
-        (self.writer, self.usedAt) = (writer, now)
+        self.location = location
+        self.spool = spool
+        self.files = files
+        self.settings = settings
+        self.writer = writer
+        self.usedAt = now
         self.folder = "\(SentArchive.root)/\(location.name)/"
     }
 
@@ -89,8 +93,11 @@ final class SentArchive {
                 found.hasGap = true
                 break
             }
-            (self.segment, self.next, self.previous) = (segment, open.next, open.head)
-            (self.log, self.times) = (Int64(open.log.count), Int64(open.times.count))
+            self.segment = segment
+            self.next = open.next
+            self.previous = open.head
+            self.log = Int64(open.log.count)
+            self.times = Int64(open.times.count)
             guard !open.manifest.isEmpty else {
                 found.open = open
                 break
@@ -162,8 +169,12 @@ final class SentArchive {
     }
 
     private func begin(_ name: String) {
-        (self.segment, self.next, self.previous) = (name, 0, "")
-        (self.log, self.times, self.isClosing) = (0, 0, false)
+        self.segment = name
+        self.next = 0
+        self.previous = ""
+        self.log = 0
+        self.times = 0
+        self.isClosing = false
     }
 
     /// The next piece; nil where there is nothing to send.
@@ -225,7 +236,8 @@ final class SentArchive {
     }
 
     private func take(_ piece: ArchivePiece, _ bytes: [UInt8]) {
-        (self.next, self.previous) = (self.next + 1, ArchiveDirectory.link(to: bytes))
+        self.next = self.next + 1
+        self.previous = ArchiveDirectory.link(to: bytes)
         self.log += Int64(piece.log.count)
         self.times += Int64(piece.times.count)
         self.isClosing = !piece.manifest.isEmpty
@@ -248,7 +260,8 @@ final class SentArchive {
 
     /// The next piece goes into the segment after this one.
     private func follow(_ closed: ArchivedSegment, _ manifest: [UInt8]) {
-        (self.closed, self.head) = (closed, ArchiveDirectory.link(to: manifest))
+        self.closed = closed
+        self.head = ArchiveDirectory.link(to: manifest)
         let sequence = SegmentName(closed.name)?.sequence ?? 0
         self.begin("\(SegmentName(sequence: sequence + 1, index: closed.last.index + 1))")
     }

@@ -19,9 +19,13 @@ public struct Spooled: Sendable, Hashable {
         location: ArchiveLocation, segment: String, logBytes: Int64, timesBytes: Int64, position: LogPosition,
         completeUntil: Timestamp?, at: Timestamp
     ) {
-        (self.location, self.segment) = (location, segment)
-        (self.logBytes, self.timesBytes) = (logBytes, timesBytes)
-        (self.position, self.completeUntil, self.at) = (position, completeUntil, at)
+        self.location = location
+        self.segment = segment
+        self.logBytes = logBytes
+        self.timesBytes = timesBytes
+        self.position = position
+        self.completeUntil = completeUntil
+        self.at = at
     }
 }
 

@@ -11,8 +11,10 @@ public enum BaseChoice {
         public var compactRevision: Int64
 
         public init(index: UInt64, term: UInt64, revision: Int64, compactRevision: Int64) {
-            (self.index, self.term) = (index, term)
-            (self.revision, self.compactRevision) = (revision, compactRevision)
+            self.index = index
+            self.term = term
+            self.revision = revision
+            self.compactRevision = compactRevision
         }
     }
 

@@ -17,7 +17,8 @@ struct DataDirectoryWriter {
     init(_ path: String, disk: any Disk) throws(RecoveryError) {
         var path = path
         while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
-        (self.path, self.disk) = (path, disk)
+        self.path = path
+        self.disk = disk
         self.parent = Self.parent(of: path)
         let isFree = try RecoveryError.onDisk { () throws(DiskError) -> Bool in
             guard let info = try disk.stat(path) else { return true }

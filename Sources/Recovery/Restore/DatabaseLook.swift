@@ -22,7 +22,8 @@ struct DatabaseLook {
 
     /// Nil if nothing was ever committed to the database, as right after its member was started: the log has everything.
     init?(_ file: DatabaseFile, source: Int, disk: any Disk) throws(RecoveryError) {
-        (self.file, self.source) = (file, source)
+        self.file = file
+        self.source = source
         let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
         defer { try? opened.close() }
         let found = try inDatabase { () throws(BoltError) -> (MetaBucket, String?, Int64, [UInt64], [UInt64])? in
@@ -37,10 +38,12 @@ struct DatabaseLook {
             )
         }
         guard let (meta, version, revision, members, removed) = found else { return nil }
-        (self.index, self.compactRevision) = (meta.consistentIndex, meta.compactRevision)
+        self.index = meta.consistentIndex
+        self.compactRevision = meta.compactRevision
         self.term = MetaBucket.keepsTerm(version) ? meta.term : 0
         self.revision = max(revision, meta.compactRevision, 1)
-        (self.members, self.removedMembers) = (members, removed)
+        self.members = members
+        self.removedMembers = removed
     }
 
     /// The last row's, found by halving.

@@ -10,7 +10,9 @@ public enum LogChoice {
         public var isDamaged: Bool
 
         public init(runs: [TermRun], commit: UInt64, isDamaged: Bool = false) {
-            (self.runs, self.commit, self.isDamaged) = (runs, commit, isDamaged)
+            self.runs = runs
+            self.commit = commit
+            self.isDamaged = isDamaged
         }
 
         public var first: UInt64 { self.runs.first?.first ?? 0 }
@@ -29,7 +31,9 @@ public enum LogChoice {
         public var last: UInt64
 
         public init(log: Int, first: UInt64, last: UInt64) {
-            (self.log, self.first, self.last) = (log, first, last)
+            self.log = log
+            self.first = first
+            self.last = last
         }
     }
 

@@ -237,7 +237,9 @@ struct EntryStream {
 
     /// - Parameter index: The entry after it comes first.
     init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], after index: UInt64, disk: any Disk) {
-        (self.evidence, self.parts, self.disk) = (evidence, parts, disk)
+        self.evidence = evidence
+        self.parts = parts
+        self.disk = disk
         self.next = index + 1
     }
 

@@ -79,7 +79,8 @@ public struct RestoreReport: Sendable, Hashable {
     public var time: TimeProof?
 
     init(target: RestoreTarget, dataDirectory: String) {
-        (self.target, self.dataDirectory) = (target, dataDirectory)
+        self.target = target
+        self.dataDirectory = dataDirectory
     }
 
     /// The report as it is written beside the directory, and printed with `--json`.

@@ -29,8 +29,12 @@ public struct RestoreRequest: Sendable, Hashable {
         from sources: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
         bump: RevisionBump.Wish = .fromEvidence, marksCompacted: Bool? = nil, timeMarks: [TimeMark] = []
     ) {
-        (self.sources, self.dataDirectory, self.target) = (sources, dataDirectory, target)
-        (self.cluster, self.bump, self.timeMarks) = (cluster, bump, timeMarks)
+        self.sources = sources
+        self.dataDirectory = dataDirectory
+        self.target = target
+        self.cluster = cluster
+        self.bump = bump
+        self.timeMarks = timeMarks
         self.marksCompacted = marksCompacted ?? (bump != .by(0))
     }
 }
@@ -67,7 +71,8 @@ public struct NewCluster: Sendable, Hashable {
         public var peerURLs: [String]
 
         public init(name: String, peerURLs: [String]) {
-            (self.name, self.peerURLs) = (name, peerURLs)
+            self.name = name
+            self.peerURLs = peerURLs
         }
     }
 
@@ -78,7 +83,8 @@ public struct NewCluster: Sendable, Hashable {
 
     /// The defaults are etcd's.
     public init(name: String = "default", members: [Member]? = nil, token: String = "etcd-cluster") {
-        (self.name, self.token) = (name, token)
+        self.name = name
+        self.token = token
         self.members = members ?? [Member(name: name, peerURLs: ["http://localhost:2380"])]
     }
 

@@ -20,8 +20,12 @@ struct RestoreWork {
         request: RestoreRequest, evidence: RestoreEvidence, plan: RestorePlan, writer: DataDirectoryWriter, disk: any Disk,
         progress: ProgressReport?
     ) {
-        (self.request, self.evidence, self.plan, self.writer) = (request, evidence, plan, writer)
-        (self.disk, self.progress) = (disk, progress)
+        self.request = request
+        self.evidence = evidence
+        self.plan = plan
+        self.writer = writer
+        self.disk = disk
+        self.progress = progress
         self.report = RestoreReport(target: request.target, dataDirectory: request.dataDirectory)
     }
 
@@ -92,8 +96,10 @@ struct RestoreWork {
             .init(
                 file: file.path, entries: nil, what: "revisions up to \(facts.revision), entries up to \(facts.consistentIndex)"
             ))
-        (self.report.revision, self.report.compactRevision) = (facts.revision, facts.compactRevision)
-        (self.report.index, self.report.term) = (facts.consistentIndex, facts.term)
+        self.report.revision = facts.revision
+        self.report.compactRevision = facts.compactRevision
+        self.report.index = facts.consistentIndex
+        self.report.term = facts.term
         self.report.isAuthEnabled = facts.isAuthEnabled
         return facts
     }
@@ -151,7 +157,8 @@ struct RestoreWork {
     }
 
     private mutating func describe(_ stream: EntryStream, _ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
-        if outcome.index > 0 { (self.report.index, self.report.term) = (outcome.index, outcome.term) }
+        if outcome.index > 0 { self.report.index = outcome.index
+        self.report.term = outcome.term }
         for origin in stream.origins where origin.first <= outcome.index {
             let entries = origin.first...min(origin.last, outcome.index)
             self.report.parts.append(
@@ -239,7 +246,8 @@ struct RestoreWork {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, "what was restored is not sound: \(damage.what)")
         }
         self.report.hashKV = facts.hashKV
-        (self.report.revision, self.report.compactRevision) = (facts.revision, facts.compactRevision)
+        self.report.revision = facts.revision
+        self.report.compactRevision = facts.compactRevision
         self.report.isAuthEnabled = facts.isAuthEnabled
     }
 

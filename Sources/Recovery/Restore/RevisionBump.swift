@@ -18,8 +18,10 @@ public enum RevisionBump {
         public var hasMajority: Bool
 
         public init(restored: Int64, highestSeen: Int64, entriesAfter: UInt64, hasMajority: Bool) {
-            (self.restored, self.highestSeen) = (restored, highestSeen)
-            (self.entriesAfter, self.hasMajority) = (entriesAfter, hasMajority)
+            self.restored = restored
+            self.highestSeen = highestSeen
+            self.entriesAfter = entriesAfter
+            self.hasMajority = hasMajority
         }
     }
 

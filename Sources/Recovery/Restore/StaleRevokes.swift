@@ -24,7 +24,9 @@ final class StaleRevokes {
     }
 
     init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], disk: any Disk) {
-        (self.evidence, self.parts, self.disk) = (evidence, parts, disk)
+        self.evidence = evidence
+        self.parts = parts
+        self.disk = disk
     }
 
     /// - Parameter index: The entry that revokes the lease.

@@ -15,7 +15,9 @@ final class StoreReplay: Replayer {
     ///   - path: The database; made where it is not there.
     ///   - keepsHistory: Whether to leave out compactions, to look at what they would remove.
     init(_ path: String, disk: any Disk, staleRevokes: StaleRevokes, keepsHistory: Bool = false) throws(RecoveryError) {
-        (self.path, self.staleRevokes, self.keepsHistory) = (path, staleRevokes, keepsHistory)
+        self.path = path
+        self.staleRevokes = staleRevokes
+        self.keepsHistory = keepsHistory
         let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk) }
         do throws(StoreError) {
             self.backend = try BoltBackend(database)

@@ -12,7 +12,10 @@ public enum TimeChoice {
         public var isRepeatable: Bool
 
         public init(index: UInt64, time: Timestamp, evidence: String, isRepeatable: Bool = false) {
-            (self.index, self.time, self.evidence, self.isRepeatable) = (index, time, evidence, isRepeatable)
+            self.index = index
+            self.time = time
+            self.evidence = evidence
+            self.isRepeatable = isRepeatable
         }
     }
 

@@ -4,7 +4,8 @@ public struct DataVersion: Sendable, Hashable, Comparable, CustomStringConvertib
     public var minor: Int
 
     public init(_ major: Int, _ minor: Int) {
-        (self.major, self.minor) = (major, minor)
+        self.major = major
+        self.minor = minor
     }
 
     /// Reads such as `3.6`, `3.6.0` and `3.6.14-rc.1`.

@@ -8,7 +8,8 @@ public struct KeyRange: Sendable, Hashable {
 
     /// One key.
     public init(key: [UInt8]) {
-        (self.start, self.end) = (key, key + [0])
+        self.start = key
+        self.end = key + [0]
     }
 
     /// All keys that begin with this; with nothing, all keys.

@@ -9,7 +9,9 @@ public struct TermRun: Sendable, Hashable {
     public var last: UInt64
 
     public init(term: UInt64, first: UInt64, last: UInt64) {
-        (self.term, self.first, self.last) = (term, first, last)
+        self.term = term
+        self.first = first
+        self.last = last
     }
 }
 

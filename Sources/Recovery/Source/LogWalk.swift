@@ -31,7 +31,9 @@ struct LogWalk {
     }
 
     private init(_ directory: String, _ disk: any Disk, _ progress: ProgressReport?) {
-        (self.disk, self.progress, self.facts) = (disk, progress, LogFacts(directory: directory))
+        self.disk = disk
+        self.progress = progress
+        self.facts = LogFacts(directory: directory)
     }
 
     private mutating func listSegments() throws(WALError) {

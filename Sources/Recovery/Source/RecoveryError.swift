@@ -29,7 +29,10 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     public var isStoreAway = false
 
     public init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {
-        (self.code, self.file, self.offset, self.what) = (code, file, offset, what)
+        self.code = code
+        self.file = file
+        self.offset = offset
+        self.what = what
     }
 
     public var description: String {
@@ -91,7 +94,10 @@ public struct Finding: Sendable, Hashable {
     public var isDamage: Bool
 
     public init(_ file: String, at offset: Int64, _ what: String, isDamage: Bool = true) {
-        (self.file, self.offset, self.what, self.isDamage) = (file, offset, what, isDamage)
+        self.file = file
+        self.offset = offset
+        self.what = what
+        self.isDamage = isDamage
     }
 
     init(_ error: BoltError) {
@@ -123,7 +129,10 @@ public struct RecoveryProgress: Sendable, Hashable {
     public var total: Int64
 
     public init(_ step: Step, _ file: String, done: Int64, total: Int64) {
-        (self.step, self.file, self.done, self.total) = (step, file, done, total)
+        self.step = step
+        self.file = file
+        self.done = done
+        self.total = total
     }
 }
 

@@ -174,8 +174,12 @@ public struct RecoverySource: Sendable, Hashable {
         path: String, kind: Kind, database: DatabaseFile? = nil, received: [DatabaseFile] = [], log: String? = nil,
         snap: String? = nil
     ) {
-        (self.path, self.kind, self.database, self.received) = (path, kind, database, received)
-        (self.log, self.snap) = (log, snap)
+        self.path = path
+        self.kind = kind
+        self.database = database
+        self.received = received
+        self.log = log
+        self.snap = snap
     }
 
     private static func bare(_ path: String, _ info: FileInfo) -> DatabaseFile {

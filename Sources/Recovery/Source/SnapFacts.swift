@@ -15,7 +15,9 @@ public struct SnapFacts: Sendable, Hashable {
     var tree: V2Membership?
 
     init(path: String, index: UInt64, term: UInt64) {
-        (self.path, self.index, self.term) = (path, index, term)
+        self.path = path
+        self.index = index
+        self.term = term
     }
 }
 

@@ -13,7 +13,9 @@ struct StretchEntries {
 
     /// - Parameter index: The entry after it comes first.
     init(_ facts: LogFacts, _ stretch: LogStretch, after index: UInt64, disk: any Disk) {
-        (self.facts, self.stretch, self.next) = (facts, stretch, index + 1)
+        self.facts = facts
+        self.stretch = stretch
+        self.next = index + 1
         let segments = facts.segments[stretch.segments].map(\.name)
         let first = segments.lastIndex { $0.index <= index + 1 } ?? segments.startIndex
         self.cursor = LogReader.cursor(facts.directory, segments: Array(segments[first...]), disk: disk)

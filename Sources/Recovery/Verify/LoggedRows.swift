@@ -15,7 +15,10 @@ struct LoggedRows {
     private let disk: any Disk
 
     init(_ database: DatabaseFile, index: UInt64, revision: Int64, disk: any Disk) {
-        (self.database, self.index, self.revision, self.disk) = (database, index, revision, disk)
+        self.database = database
+        self.index = index
+        self.revision = revision
+        self.disk = disk
     }
 
     /// - Parameters:

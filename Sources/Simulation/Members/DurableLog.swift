@@ -34,7 +34,8 @@ struct DurableLog {
         // There is another segment only after the one before it is whole.
         guard let segment, let next = disk.durableNames(in: self.directory).first(where: { self.isLog($0) && $0 > segment })
         else { return }
-        (self.segment, self.offset) = (next, 0)
+        self.segment = next
+        self.offset = 0
         self.catchUp(disk)
     }
 
@@ -60,7 +61,8 @@ struct DurableLog {
         switch WALRecord.Kind(rawValue: record.kind) {
         case .entry:
             guard let entry = try? RaftEntry(decoding: record.data) else { return }
-            (self.last, self.terms[entry.index]) = (entry.index, entry.term)
+            self.last = entry.index
+            self.terms[entry.index] = entry.term
         case .state: if let state = try? HardState(decoding: record.data) { self.state = state }
         case .snapshot: if let mark = try? WALSnapshot(decoding: record.data) { self.snapshot = max(self.snapshot, mark.index) }
         default: break

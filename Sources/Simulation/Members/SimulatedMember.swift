@@ -54,7 +54,10 @@ final class SimulatedMember {
 
     /// - Parameter disk: Nil for one of its own.
     init(_ number: Int, _ configuration: MemberConfiguration, seed: UInt64, syncs: Bool = true, disk: SimulatedDisk? = nil) {
-        (self.number, self.configuration, self.seed, self.syncs) = (number, configuration, seed, syncs)
+        self.number = number
+        self.configuration = configuration
+        self.seed = seed
+        self.syncs = syncs
         self.disk = disk ?? SimulatedDisk(seed: seed)
         self.durable = DurableLog(configuration)
         if !syncs { self.disk.ignoreSyncs() }
@@ -67,7 +70,8 @@ final class SimulatedMember {
 
     /// Sets how it starts the next time.
     func configure(_ configuration: MemberConfiguration, joining: ClusterToJoin?) {
-        (self.configuration, self.joining) = (configuration, joining)
+        self.configuration = configuration
+        self.joining = joining
     }
 
     func start(at now: Duration) throws(MemberError) {
@@ -80,7 +84,8 @@ final class SimulatedMember {
             seed: self.seed &+ self.starts &* 7919, firstRequestID: self.starts << 32, uptime: self.uptime(at: now))
         let parts = try MemberParts.open(self.configuration, joining: self.joining, disk: self.disk, circumstances)
         let core = MemberCore(parts, self.configuration, uptime: self.uptime(at: now))
-        (self.id, self.clusterID) = (core.identity.memberID, core.identity.clusterID)
+        self.id = core.identity.memberID
+        self.clusterID = core.identity.clusterID
         self.core = consume core
     }
 

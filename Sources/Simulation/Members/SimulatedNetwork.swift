@@ -45,7 +45,9 @@ struct SimulatedNetwork {
 
     mutating func mend() {
         self.cuts = [:]
-        (self.loss, self.duplication, self.longestDelay) = (0, 0, 5)
+        self.loss = 0
+        self.duplication = 0
+        self.longestDelay = 5
     }
 
     /// What is on its way from a machine that is gone comes all the same; what is on its way to it does not.

@@ -10,8 +10,11 @@ public struct ClusterMember: Sendable, Hashable {
     public var clientURLs: [String]
 
     public init(id: UInt64, peerURLs: [String], isLearner: Bool = false, name: String = "", clientURLs: [String] = []) {
-        (self.id, self.peerURLs, self.isLearner) = (id, peerURLs, isLearner)
-        (self.name, self.clientURLs) = (name, clientURLs)
+        self.id = id
+        self.peerURLs = peerURLs
+        self.isLearner = isLearner
+        self.name = name
+        self.clientURLs = clientURLs
     }
 
     /// Reads a member from JSON: its row, or the context of a change of members.
@@ -68,7 +71,8 @@ public struct DowngradeInfo: Sendable, Hashable {
     public var isEnabled: Bool
 
     public init(targetVersion: String = "", isEnabled: Bool = false) {
-        (self.targetVersion, self.isEnabled) = (targetVersion, isEnabled)
+        self.targetVersion = targetVersion
+        self.isEnabled = isEnabled
     }
 
     public init(json: [UInt8]) throws(StoreError) {

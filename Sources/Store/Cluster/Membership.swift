@@ -143,7 +143,8 @@ struct MemberAnnouncement: Sendable {
     /// As releases from 3.6 on write it.
     init(_ request: ClusterMemberAttrSetRequest) {
         self.id = request.memberID
-        (self.name, self.clientURLs) = (request.memberAttributes?.name ?? "", request.memberAttributes?.clientURLs ?? [])
+        self.name = request.memberAttributes?.name ?? ""
+        self.clientURLs = request.memberAttributes?.clientURLs ?? []
     }
 
     /// As releases up to 3.5 write it: `PUT /0/members/ID/attributes` of the older store. Nil for any other request.
@@ -154,7 +155,8 @@ struct MemberAnnouncement: Sendable {
         else { return nil }
         let attributes = try JSONObject(Array(request.value.utf8), "the attributes of member \(parts[3])")
         self.id = id
-        (self.name, self.clientURLs) = (attributes.string("name") ?? "", attributes.strings("clientURLs") ?? [])
+        self.name = attributes.string("name") ?? ""
+        self.clientURLs = attributes.strings("clientURLs") ?? []
     }
 }
 

@@ -10,7 +10,9 @@ public struct V2Membership: Sendable, Hashable {
     public var clusterVersion: String?
 
     public init(members: [ClusterMember] = [], removed: [UInt64] = [], clusterVersion: String? = nil) {
-        (self.members, self.removed, self.clusterVersion) = (members, removed, clusterVersion)
+        self.members = members
+        self.removed = removed
+        self.clusterVersion = clusterVersion
     }
 
     /// Reads the data of a snapshot. Whatever else the tree holds is passed over.

@@ -30,7 +30,10 @@ final class ClusterAuthorities: CertificateAuthorities {
     /// - Parameter keyFile: What the authorities' keys are encrypted with. It is made when it is first needed, and every
     ///   controller of the same store needs the same one.
     init(store: any StoreClient, keyFile: String, disk: any Disk, clock: any WallClock, readSecret: SecretReader? = nil) {
-        (self.objects, self.keyFile, self.disk, self.clock) = (ObjectStore(store), keyFile, disk, clock)
+        self.objects = ObjectStore(store)
+        self.keyFile = keyFile
+        self.disk = disk
+        self.clock = clock
         self.readSecret = readSecret
     }
 

@@ -17,7 +17,9 @@ struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
 
     init(_ place: OperatorPlace, namespace: String?) {
         self.description = "the operator in namespace \(place.namespace)"
-        (self.base, self.place, self.namespace) = ("", place, namespace)
+        self.base = ""
+        self.place = place
+        self.namespace = namespace
     }
 
     /// The same once the way there is known.

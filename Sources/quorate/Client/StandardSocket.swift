@@ -24,7 +24,9 @@ struct StandardSocket {
     ) {
         self.runtimeDirectory = runtimeDirectory.flatMap { $0.isEmpty ? nil : $0 }
         self.serviceDirectory = serviceDirectory.flatMap { $0.split(separator: ":").first.map(String.init) }
-        (self.user, self.run, self.temporary) = (user, run, temporary)
+        self.user = user
+        self.run = run
+        self.temporary = temporary
     }
 
     /// The places, the preferred one first.

@@ -17,8 +17,10 @@ extension EtcdSnapshot: WithdrawableOrder {
     var isOver: Bool { self.status.phase == .succeeded || self.status.phase == .failed }
 
     mutating func withdraw(_ message: String, at time: Timestamp) {
-        (self.status.phase, self.status.completedAt) = (.failed, time)
-        (self.status.reason, self.status.message) = (Orders.Refusal.withdrawn.rawValue, message)
+        self.status.phase = .failed
+        self.status.completedAt = time
+        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.message = message
     }
 }
 
@@ -26,8 +28,10 @@ extension EtcdRestore: WithdrawableOrder {
     var awaitsBeginning: Bool { [.pending, .awaitingApproval, .verifying].contains(self.status.phase) }
 
     mutating func withdraw(_ message: String, at time: Timestamp) {
-        (self.status.phase, self.status.completedAt) = (.failed, time)
-        (self.status.reason, self.status.message) = (Orders.Refusal.withdrawn.rawValue, message)
+        self.status.phase = .failed
+        self.status.completedAt = time
+        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.message = message
     }
 }
 

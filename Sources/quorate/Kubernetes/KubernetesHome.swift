@@ -30,8 +30,12 @@ final class KubernetesHome: Sendable {
         _ client: KubernetesClient, namespace: String, watched: String?, consoleKey: ConsoleKey?, clock: SystemClock,
         log: Logger
     ) {
-        (self.client, self.namespace, self.watched, self.consoleKey) = (client, namespace, watched, consoleKey)
-        (self.clock, self.log) = (clock, log)
+        self.client = client
+        self.namespace = namespace
+        self.watched = watched
+        self.consoleKey = consoleKey
+        self.clock = clock
+        self.log = log
         self.secret = OperatorSecret(client: client, namespace: namespace)
     }
 

@@ -25,7 +25,9 @@ final class OperatorPassage: Sendable {
 
     init(_ server: HTTPKubernetesConnection, namespace: String, key: ConsoleKey) {
         let service = KubernetesKind.service.path(namespace: namespace, name: Self.service, subresource: "proxy")
-        (self.server, self.base, self.key) = (server, server.base + service, key)
+        self.server = server
+        self.base = server.base + service
+        self.key = key
     }
 
     var http: HTTPClient { self.server.http }

@@ -26,7 +26,9 @@ struct LostCluster: Sendable {
             cluster.metadata.uid == kept.record.uid
         else { return nil }
         if kept.record.term > 0 { cluster.metadata.annotations[termAnnotation] = String(kept.record.term) }
-        (self.cluster, self.record, self.path) = (cluster, kept.record, kept.path)
+        self.cluster = cluster
+        self.record = kept.record
+        self.path = kept.path
         self.members = isBesideMembers ? kept.members : nil
         // Agents have their members in directories of their own.
         if isBesideMembers, cluster.spec.runtime.hosts == nil { self.obstacle = self.misplacement }

@@ -12,7 +12,8 @@ struct ReportContents: Sendable {
     /// What a person should act on.
     private var summary: [String] = []
 
-    init(cluster: String, redaction: Redaction) { (self.cluster, self.redaction) = (cluster, redaction) }
+    init(cluster: String, redaction: Redaction) { self.cluster = cluster
+    self.redaction = redaction }
 
     /// - Parameter lines: None where all is well.
     mutating func setSummary(_ lines: [String]) { self.summary = lines.map(self.redaction.text) }

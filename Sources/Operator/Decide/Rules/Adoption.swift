@@ -295,7 +295,8 @@ extension Draft {
             "AdoptionWithdrawn", "The cluster \(self.status.clusterID ?? "") has its own members alone again.")
         let now = self.now
         self.status.adoption?.withdrawnAt = now
-        (self.status.clusterID, self.status.token) = (nil, nil)
+        self.status.clusterID = nil
+        self.status.token = nil
         return self.wait("The cluster is no longer taken over.", for: .milliseconds(10))
     }
 

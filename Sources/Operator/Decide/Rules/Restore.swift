@@ -253,7 +253,8 @@ extension Draft {
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         // What is written from here on is in no backup yet: the next snapshot is due at once.
-        (self.status.backup.recoveryWindow, self.status.backup.lastScheduledTime) = (nil, nil)
+        self.status.backup.recoveryWindow = nil
+        self.status.backup.lastScheduledTime = nil
         self.report(.growing, restored)
         let loss = Self.lossSummary(
             restored: restored?.revision ?? restoration.revision, lastSeen: restoration.lastSeen,

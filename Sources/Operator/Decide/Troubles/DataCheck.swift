@@ -12,7 +12,10 @@ public struct DataComparison: Sendable, Hashable {
     public var failure: String?
 
     public init(number: Int, revision: Int64, hashes: [UInt64: UInt32], failure: String? = nil) {
-        (self.number, self.revision, self.hashes, self.failure) = (number, revision, hashes, failure)
+        self.number = number
+        self.revision = revision
+        self.hashes = hashes
+        self.failure = failure
     }
 
     public enum Verdict: Sendable, Hashable {
@@ -80,7 +83,8 @@ public struct DataCheck: Sendable, Hashable {
         self.last = comparison
         guard let verdict = comparison.verdict else { return }
         self.count = verdict == self.verdict ? self.count + 1 : 1
-        (self.verdict, self.evidence) = (verdict, comparison)
+        self.verdict = verdict
+        self.evidence = comparison
     }
 }
 

@@ -21,7 +21,9 @@ public struct TroubleKind: Sendable {
         _ type: String, _ summary: String, advice: String, read: @escaping @Sendable (FigureHistory) -> Reading,
         judge: @escaping @Sendable (TroubleView) -> FoundTrouble?
     ) {
-        (self.type, self.summary, self.advice) = (type, summary, advice)
+        self.type = type
+        self.summary = summary
+        self.advice = advice
         self.readings = { input in input.current.map { read($0.history) } }
         self.detect = { input in judge(TroubleView(type, input, read)) }
     }
@@ -30,8 +32,11 @@ public struct TroubleKind: Sendable {
         _ type: String, _ summary: String, advice: String, readings: @escaping @Sendable (TroubleInput) -> [Reading],
         detect: @escaping @Sendable (TroubleInput) -> FoundTrouble?
     ) {
-        (self.type, self.summary, self.advice) = (type, summary, advice)
-        (self.readings, self.detect) = (readings, detect)
+        self.type = type
+        self.summary = summary
+        self.advice = advice
+        self.readings = readings
+        self.detect = detect
     }
 }
 
@@ -46,7 +51,9 @@ public struct TroubleInput: Sendable {
     public var data = DataCheck()
 
     public init(histories: [String: FigureHistory], cluster: EtcdCluster, now: Timestamp) {
-        (self.histories, self.cluster, self.now) = (histories, cluster, now)
+        self.histories = histories
+        self.cluster = cluster
+        self.now = now
     }
 
     /// How old figures may be. Those of a member that is silent say nothing of it.
@@ -77,7 +84,10 @@ public struct FoundTrouble: Sendable, Hashable {
     public var value: Double
 
     public init(reason: String, message: String, members: [String], value: Double) {
-        (self.reason, self.message, self.members, self.value) = (reason, message, members, value)
+        self.reason = reason
+        self.message = message
+        self.members = members
+        self.value = value
     }
 }
 
@@ -104,7 +114,8 @@ struct TroubleView {
     }
 
     init(_ type: String, _ input: TroubleInput, _ read: (FigureHistory) -> Reading) {
-        (self.input, self.wasTrue) = (input, input.wasTrue(type))
+        self.input = input
+        self.wasTrue = input.wasTrue(type)
         self.values = Self.values(of: input, wasTrue: self.wasTrue, read)
     }
 
