@@ -45,18 +45,12 @@ public struct JoinToken: Sendable, CustomStringConvertible {
     /// - Parameter certificate: PEM.
     public static func fingerprint(of certificate: String) -> String {
         let bytes = (try? PEM.certificates(certificate, "the authority").first?.serializeAsPEM().derBytes) ?? []
-        return SHA256.hash(data: bytes).hexadecimal
+        return hexadecimal(SHA256.hash(data: bytes))
     }
 
     private static func proof(_ ends: Int64, _ authority: Authority) -> String {
         let code = HMAC<SHA256>.authenticationCode(
             for: Array("join \(ends)".utf8), using: SymmetricKey(data: authority.privateKey))
-        return String(code.hexadecimal.prefix(32))
-    }
-}
-
-extension Sequence<UInt8> {
-    fileprivate var hexadecimal: String {
-        self.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return String(hexadecimal(code).prefix(32))
     }
 }

@@ -4,7 +4,7 @@ internal import EtcdWire
 internal import Platform
 internal import Store
 
-/// What callers ask of the thread's thread.
+/// What callers ask of the store's thread.
 enum StoreMessage: Sendable {
     typealias Reply<Value: Sendable> = CheckedContinuation<Result<Value, EtcdError>, Never>
 

@@ -3,7 +3,7 @@ internal import EtcdAPI
 internal import EtcdWire
 internal import Synchronization
 
-/// One watch between the thread's thread, which delivers, and the task that consumes. What it holds is bounded: when it is
+/// One watch between the store's thread, which delivers, and the task that consumes. What it holds is bounded: when it is
 /// full the thread holds the watch back, and has it read what it missed from history once the task has caught up.
 final class WatchBuffer: Sendable {
     private typealias Consumer = CheckedContinuation<Result<[WatchResponse], EtcdError>, Never>

@@ -26,9 +26,9 @@ struct Materialize {
         if let log = self.plan.log, let last = self.plan.entries?.upperBound, last > index, self.isReplay {
             var stream = EntryStream(self.evidence, log.parts, after: index, disk: self.disk)
             let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-            let engine = try StoreReplay(path, disk: self.disk, staleRevokes: staleRevokes, keepsHistory: self.keepsHistory)
-            _ = try Replay(engine: engine, goal: self.plan.goal, last: last, progress: self.progress).run(&stream)
-            revision = engine.revision
+            let replayer = try StoreReplay(path, disk: self.disk, staleRevokes: staleRevokes, keepsHistory: self.keepsHistory)
+            _ = try Replay(replayer: replayer, goal: self.plan.goal, last: last, progress: self.progress).run(&stream)
+            revision = replayer.revision
         }
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) else {
             throw RecoveryError(.disk, path, "the database is gone")

@@ -8,7 +8,7 @@ protocol Replayer: AnyObject {
     func apply(_ entry: RaftEntry, _ content: EntryContent?) throws(RecoveryError)
     /// Makes durable what was applied.
     func commit() throws(RecoveryError)
-    /// Ends the engine's use, and gives up what was applied since the last commit.
+    /// Ends the replayer's use, and gives up what was applied since the last commit.
     func close() throws(RecoveryError)
 }
 
@@ -17,7 +17,7 @@ struct Replay {
     /// Entries after which what was applied is made durable.
     private static let batch = 10_000
 
-    let engine: any Replayer
+    let replayer: any Replayer
     let goal: BaseChoice.Goal
     /// The last entry there is.
     let last: UInt64
@@ -41,23 +41,23 @@ struct Replay {
             if case .index(let index) = self.goal, stream.next > index { break }
             guard let entry = try stream.nextEntry() else { break }
             let content = try? EntryContent(entry)
-            if case .revision(let revision) = self.goal, self.engine.revision >= revision, content?.mayWrite ?? true {
-                try self.engine.commit()
+            if case .revision(let revision) = self.goal, self.replayer.revision >= revision, content?.mayWrite ?? true {
+                try self.replayer.commit()
                 pending = 0
-                try self.engine.apply(entry, content)
-                if self.engine.revision > revision {
-                    try self.engine.close()
+                try self.replayer.apply(entry, content)
+                if self.replayer.revision > revision {
+                    try self.replayer.close()
                     outcome.isStopped = true
                     return outcome
                 }
             } else {
-                try self.engine.apply(entry, content)
+                try self.replayer.apply(entry, content)
             }
             (outcome.index, outcome.term) = (entry.index, entry.term)
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
             pending += 1
             if pending >= Self.batch {
-                try self.engine.commit()
+                try self.replayer.commit()
                 pending = 0
                 self.progress?(
                     RecoveryProgress(
@@ -65,8 +65,8 @@ struct Replay {
                         total: Int64(clamping: self.last - start + 1)))
             }
         }
-        try self.engine.commit()
-        try self.engine.close()
+        try self.replayer.commit()
+        try self.replayer.close()
         return outcome
     }
 }

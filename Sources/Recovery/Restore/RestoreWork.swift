@@ -128,13 +128,13 @@ struct RestoreWork {
         }
         var stream = EntryStream(self.evidence, log.parts, after: self.report.index, disk: self.disk)
         let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-        let engine = try StoreReplay(self.writer.database, disk: self.disk, staleRevokes: staleRevokes)
-        let replay = Replay(engine: engine, goal: self.plan.goal, last: entries.upperBound, progress: self.progress)
+        let replayer = try StoreReplay(self.writer.database, disk: self.disk, staleRevokes: staleRevokes)
+        let replay = Replay(replayer: replayer, goal: self.plan.goal, last: entries.upperBound, progress: self.progress)
         let outcome = try replay.run(&stream)
         if case .revision(let revision) = self.plan.goal, !outcome.isStopped {
             // All was read and the revision not passed: it is the last, or damage or the log's end came before it.
             try self.plan.checkDamage(self.evidence)
-            if engine.revision < revision { return try self.rewindInstead(revision) }
+            if replayer.revision < revision { return try self.rewindInstead(revision) }
         }
         self.report.notes += staleRevokes.notes
         self.describe(stream, outcome, entries.upperBound, commit: log.commit)

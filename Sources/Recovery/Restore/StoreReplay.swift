@@ -3,7 +3,7 @@ internal import EtcdWire
 internal import Platform
 internal import Store
 
-/// The store as a replay's engine: what members run, over a copy of one's database.
+/// The store as a replayer: what members run, over a copy of one's database.
 final class StoreReplay: Replayer {
     private let path: String
     private let backend: BoltBackend
