@@ -46,6 +46,7 @@ extension SnapshotStore {
     }
 }
 
+/// What a look into a store of snapshots found.
 public struct SnapshotListing: Sendable, Hashable {
     public var snapshots: [SnapshotManifest]
     /// What is wrong with each damaged manifest or file, by name.

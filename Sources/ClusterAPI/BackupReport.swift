@@ -75,6 +75,7 @@ public struct UnsentLog: Sendable, Hashable {
     }
 }
 
+/// A snapshot that failed its check.
 public struct DamagedSnapshot: Sendable, Hashable {
     public var name: String
     public var reason: String

@@ -38,6 +38,7 @@ public struct EtcdClusterSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.engine`: which program members run, etcd or ours.
 public struct Engine: Sendable, Hashable {
     public enum Kind: String, Sendable, Hashable, CaseIterable {
         case native = "Native"
@@ -59,6 +60,7 @@ public struct Engine: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.runtime`: where members run.
 public struct RuntimeSpec: Sendable, Hashable {
     public var process = ProcessRuntimeSpec()
     /// Members on machines that joined; nil for processes of the controller's machine.
@@ -89,6 +91,7 @@ public struct ProcessRuntimeSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.storage`: how much a member's database may hold.
 public struct StorageSpec: Sendable, Hashable {
     /// `--quota-backend-bytes`, in bytes.
     public var quota: Int64 = 2 << 30
@@ -127,6 +130,7 @@ public struct EtcdOptions: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.backup`: when snapshots are taken, where they go, and how long they stay.
 public struct BackupSpec: Sendable, Hashable {
     public var store = BackupStoreSpec()
     /// Cron, five fields.
@@ -143,6 +147,7 @@ public struct BackupSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// Whether the log is archived between snapshots.
 public struct ArchiveSpec: Sendable, Hashable {
     /// How far the archive may be behind the cluster.
     public var maxLag: Duration = .seconds(5)
@@ -150,6 +155,7 @@ public struct ArchiveSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.backup.store`: where backups go.
 public struct BackupStoreSpec: Sendable, Hashable {
     /// A directory of this machine; `./backups/NAME` when nil.
     public var directory: DirectoryStoreSpec?
@@ -159,6 +165,7 @@ public struct BackupStoreSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// A backup store in a directory of the controller's machine.
 public struct DirectoryStoreSpec: Sendable, Hashable {
     public var path: String
 
@@ -182,6 +189,7 @@ public struct RetentionSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.maintenance`: compaction and defragmentation.
 public struct MaintenanceSpec: Sendable, Hashable {
     public var compaction: CompactionSpec?
     public var defragmentation: DefragmentationSpec?
@@ -189,6 +197,7 @@ public struct MaintenanceSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// How much history is kept.
 public enum CompactionSpec: Sendable, Hashable {
     /// Keep the history of the last `retention`.
     case periodic(retention: Duration)
@@ -196,6 +205,7 @@ public enum CompactionSpec: Sendable, Hashable {
     case revision(retention: Int64)
 }
 
+/// When members' databases are rewritten without their free pages.
 public struct DefragmentationSpec: Sendable, Hashable {
     /// Cron, five fields; whenever the thresholds are passed when nil.
     public var schedule: String?
@@ -208,6 +218,7 @@ public struct DefragmentationSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// `spec.recovery`: what the controller does about lost members and lost quorum.
 public struct RecoverySpec: Sendable, Hashable {
     public enum Mode: String, Sendable, Hashable, CaseIterable {
         case manual = "Manual"
@@ -280,6 +291,7 @@ extension TargetSpec: CustomStringConvertible {
     }
 }
 
+/// What becomes of a cluster's data when the cluster is deleted.
 public enum DeletionPolicy: String, Sendable, Hashable, CaseIterable {
     case retain = "Retain"
     case snapshotThenDelete = "SnapshotThenDelete"

@@ -38,6 +38,7 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public init() {}
 }
 
+/// How a cluster stands, in one word.
 public enum ClusterPhase: String, Sendable, Hashable, CaseIterable {
     case pending = "Pending"
     case creating = "Creating"
@@ -52,6 +53,7 @@ public enum ClusterPhase: String, Sendable, Hashable, CaseIterable {
     case deleting = "Deleting"
 }
 
+/// How a member stands, in one word.
 public enum MemberState: String, Sendable, Hashable, CaseIterable {
     case starting = "Starting"
     case ready = "Ready"
@@ -60,6 +62,7 @@ public enum MemberState: String, Sendable, Hashable, CaseIterable {
     case removing = "Removing"
 }
 
+/// What the controller last saw of a member.
 public struct MemberStatus: Sendable, Hashable {
     public var name: String
     /// Hexadecimal, empty until known.
@@ -94,6 +97,7 @@ public struct MemberStatus: Sendable, Hashable {
     }
 }
 
+/// How a cluster's backups stand.
 public struct BackupStatus: Sendable, Hashable {
     public var lastSnapshot: SnapshotArtifact?
     /// When the oldest whole snapshot was taken: nothing before it can be restored, since each restore begins with one.
@@ -170,6 +174,7 @@ public struct SnapshotArtifact: Sendable, Hashable {
     }
 }
 
+/// How a cluster's compaction and defragmentation stand.
 public struct MaintenanceStatus: Sendable, Hashable {
     public var lastCompactedRevision: Int64 = 0
     public var lastCompactionTime: Timestamp?
@@ -180,6 +185,7 @@ public struct MaintenanceStatus: Sendable, Hashable {
     public init() {}
 }
 
+/// The kinds of work on a cluster that take several steps.
 public enum OperationType: String, Sendable, Hashable, CaseIterable {
     case bootstrap = "Bootstrap"
     case scaleUp = "ScaleUp"
@@ -212,6 +218,7 @@ public struct OperationStatus: Sendable, Hashable {
     }
 }
 
+/// What the controller would do and may not, and why.
 public struct BlockedAction: Sendable, Hashable {
     public var action: String
     public var reason: String

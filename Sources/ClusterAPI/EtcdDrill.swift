@@ -16,6 +16,7 @@ public struct EtcdDrill: Resource, Hashable {
     }
 }
 
+/// What a drill practises, and when.
 public struct EtcdDrillSpec: Sendable, Hashable {
     /// The cluster's name.
     public var clusterRef: String
@@ -73,6 +74,7 @@ public struct DrillObjectives: Sendable, Hashable {
     public init() {}
 }
 
+/// How far a drill has come.
 public enum DrillPhase: String, Sendable, Hashable, CaseIterable {
     case pending = "Pending"
     case running = "Running"
@@ -80,6 +82,7 @@ public enum DrillPhase: String, Sendable, Hashable, CaseIterable {
     case failed = "Failed"
 }
 
+/// What came of a drill.
 public struct EtcdDrillStatus: Sendable, Hashable {
     public var phase: DrillPhase = .pending
     public var message = ""

@@ -23,6 +23,7 @@ public struct EtcdHost: Resource, Hashable {
     }
 }
 
+/// How the controller reaches and uses a machine.
 public struct EtcdHostSpec: Sendable, Hashable {
     /// Where its agent listens: `10.0.0.11:7302`
     public var address: String
@@ -36,6 +37,7 @@ public struct EtcdHostSpec: Sendable, Hashable {
     }
 }
 
+/// What the controller last saw of a machine.
 public struct EtcdHostStatus: Sendable, Hashable {
     /// Whether its agent answers.
     public var ready = false

@@ -16,6 +16,7 @@ public struct EtcdRestore: Resource, Hashable {
     }
 }
 
+/// An order to restore a cluster.
 public struct EtcdRestoreSpec: Sendable, Hashable {
     /// The cluster's name.
     public var clusterRef: String
@@ -30,6 +31,7 @@ public struct EtcdRestoreSpec: Sendable, Hashable {
     }
 }
 
+/// How far a restore has come.
 public enum RestorePhase: String, Sendable, Hashable, CaseIterable {
     case pending = "Pending"
     case awaitingApproval = "AwaitingApproval"
@@ -43,6 +45,7 @@ public enum RestorePhase: String, Sendable, Hashable, CaseIterable {
     case failed = "Failed"
 }
 
+/// What a restore plans, or what came of it.
 public struct EtcdRestoreStatus: Sendable, Hashable {
     public var phase: RestorePhase = .pending
     /// Why it failed, for programs; empty while it has not.

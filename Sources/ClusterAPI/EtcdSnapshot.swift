@@ -16,6 +16,7 @@ public struct EtcdSnapshot: Resource, Hashable {
     }
 }
 
+/// An order to take a snapshot of a cluster.
 public struct EtcdSnapshotSpec: Sendable, Hashable {
     /// The cluster's name.
     public var clusterRef: String
@@ -27,6 +28,7 @@ public struct EtcdSnapshotSpec: Sendable, Hashable {
     }
 }
 
+/// How far an ordered snapshot has come.
 public enum SnapshotPhase: String, Sendable, Hashable, CaseIterable {
     case pending = "Pending"
     case inProgress = "InProgress"
@@ -34,6 +36,7 @@ public enum SnapshotPhase: String, Sendable, Hashable, CaseIterable {
     case failed = "Failed"
 }
 
+/// What came of an ordered snapshot.
 public struct EtcdSnapshotStatus: Sendable, Hashable {
     public var phase: SnapshotPhase = .pending
     public var artifact: SnapshotArtifact?

@@ -21,6 +21,7 @@ public struct KubernetesRuntimeSpec: Sendable, Hashable {
     public init() {}
 }
 
+/// When a node pulls the image of a member's pod, in Kubernetes' words.
 public enum ImagePullPolicy: String, Sendable, Hashable, CaseIterable {
     case always = "Always"
     case ifNotPresent = "IfNotPresent"

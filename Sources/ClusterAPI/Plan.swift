@@ -15,6 +15,7 @@ public struct Plan: Sendable, Hashable {
     }
 }
 
+/// One thing that the controller would do.
 public struct PlanStep: Sendable, Hashable {
     public enum Risk: String, Sendable, Hashable, CaseIterable {
         case none = "None"

@@ -21,6 +21,7 @@ public protocol DrillStage: Sendable {
     func decisions(since time: Timestamp) async throws -> [ControllerDecision]
 }
 
+/// What a drill does to a member's process.
 public enum MemberSignal: Sendable, Hashable {
     /// Without warning: what the process did not write is lost.
     case kill

@@ -34,6 +34,7 @@ public struct KubernetesRequest: Sendable, Hashable {
     }
 }
 
+/// What the API server answered to a request.
 public struct KubernetesAnswer: Sendable, Hashable {
     public var status: Int
     public var body: [UInt8]

@@ -36,6 +36,7 @@ public struct StoreCall: Sendable {
     }
 }
 
+/// What an object store answered to a request.
 public struct StoreReply: Sendable {
     public var status: Int
     /// Names in small letters.

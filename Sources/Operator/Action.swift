@@ -165,6 +165,7 @@ public enum Action: Sendable, Hashable {
     }
 }
 
+/// What a member is started with.
 public struct MemberStart: Sendable, Hashable {
     public var name: String
     public var options: StartOptions

@@ -62,6 +62,7 @@ extension DiskFile {
     }
 }
 
+/// How a file is opened, and whether it is made.
 public enum OpenMode: Sendable {
     /// Must exist.
     case read
@@ -73,6 +74,7 @@ public enum OpenMode: Sendable {
     case createNew
 }
 
+/// What a disk says of a file or directory.
 public struct FileInfo: Sendable, Hashable {
     public var isDirectory: Bool
     /// Bytes.

@@ -367,6 +367,7 @@ public struct StartOptions: Sendable, Hashable, Codable {
     }
 }
 
+/// A member as etcd's `--initial-cluster` names it.
 public struct InitialMember: Sendable, Hashable, Codable {
     public var name: String
     public var peerURL: String

@@ -38,6 +38,9 @@ enum House {
     /// Names that etcd itself gives to two public types.
     static let sharedNames: Set<String> = ["DowngradeInfo"]
 
+    /// What libraries ask for by a protocol, and no code of ours names.
+    static let usedByLibraries: Set<String> = ["deserialize", "OutboundIn"]
+
     /// Whether a file holds only pure functions and state machines.
     static func isPure(_ file: SourceFile) -> Bool {
         switch file.room {

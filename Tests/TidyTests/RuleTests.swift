@@ -104,6 +104,27 @@ struct RuleTests {
         #expect(Rules.unproven(SourceFile(path: "Sources/Store/A.swift", text: text)).isEmpty == isFine)
     }
 
+    @Test(
+        "Dead declarations",
+        arguments: [
+            ("", false), ("// self.lonely", false), ("self.lonely = 2", false), ("f(self.lonely)", true),
+            (#"f("\(self.lonely)")"#, true),
+        ])
+    func dead(use: String, isFine: Bool) {
+        let declaration = SourceFile(path: "Sources/Store/A.swift", text: "var lonely = 1")
+        #expect(Rules.dead([declaration, SourceFile(path: "Sources/Raft/B.swift", text: use)]).isEmpty == isFine)
+    }
+
+    @Test(
+        "Comments",
+        arguments: [
+            ("public struct A {}", false), ("/// Of something else.\n\npackage func a() {}", false), ("struct A {}", true),
+            ("/// It is.\n@inlinable\npublic func a() {}", true), ("public import struct B.A", true),
+        ])
+    func comments(text: String, isFine: Bool) {
+        #expect(Rules.comments(SourceFile(path: "Sources/Store/A.swift", text: text)).isEmpty == isFine)
+    }
+
     @Test("Sizes of files and lines")
     func sizes() {
         let long = String(repeating: "let a = 1\n", count: Rules.longestFile)

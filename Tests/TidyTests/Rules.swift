@@ -8,7 +8,7 @@ struct Complaint: Hashable, CustomStringConvertible {
     var description: String { "\(self.path):\(self.line): \(self.message)" }
 }
 
-/// What every file is held to. Each rule but `names` looks at one file and knows nothing of the others.
+/// What every file is held to. Each rule but `names` and `dead` looks at one file and knows nothing of the others.
 enum Rules {
     static let longestFile = 600
     static let longestFunction = 70

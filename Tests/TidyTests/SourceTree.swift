@@ -81,7 +81,7 @@ enum SourceTree {
             let child = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
             }
-            if child.hasPrefix(".") || ["Package.resolved", "Histories"].contains(child) { continue }
+            if child.hasPrefix(".") || child == "Package.resolved" || child == "Histories" && name != "Sources" { continue }
             try Self.collect("\(path)/\(child)", as: "\(name)/\(child)", into: &files)
         }
     }

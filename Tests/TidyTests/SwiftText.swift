@@ -17,7 +17,7 @@ struct SwiftText: Sendable {
         self.code.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     }
 
-    private static func words(in code: [UInt8]) -> [Word] {
+    static func words(in code: [UInt8]) -> [Word] {
         var words: [Word] = []
         var (line, start) = (1, -1)
         for (offset, byte) in code.enumerated() {

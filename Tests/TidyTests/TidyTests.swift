@@ -38,6 +38,30 @@ struct TidyTests {
         }
     }
 
+    @Test("CONTRIBUTING.md has the same floors")
+    func floors() throws {
+        let page = try #require(self.files.first { $0.path == "CONTRIBUTING.md" })
+        #expect(Rules.floors(in: page) == House.floors.filter { $0.value > 0 })
+    }
+
+    @Test("The files that CONTRIBUTING.md names are there")
+    func namedFiles() throws {
+        let page = try #require(self.files.first { $0.path == "CONTRIBUTING.md" })
+        let names = String(decoding: page.text, as: UTF8.self).split(separator: "`").filter { $0.hasSuffix(".swift") }
+        let missing = names.filter { name in !self.files.contains { "/\($0.path)".hasSuffix("/\(name)") } }
+        #expect(names.count > 20 && missing.isEmpty, "\(missing)")
+    }
+
+    @Test("What is declared is used")
+    func dead() {
+        self.expect(Rules.dead(self.files))
+    }
+
+    @Test("What is exported has a comment")
+    func comments() {
+        self.expect(Rules.comments)
+    }
+
     @Test("Foundation stays outside")
     func foundation() {
         self.expect(Rules.foundation)

@@ -88,8 +88,6 @@ public struct PeerRefusal: Error, Sendable, Hashable {
         PeerRefusal(405, "Method Not Allowed", allowed: allowed)
     }
 
-    /// A pipeline's body that could not be read to its end.
-    public static let unreadableMessage = PeerRefusal(400, "error reading raft message")
     /// A pipeline's body that is no message.
     public static let malformedMessage = PeerRefusal(400, "error unmarshalling raft message")
     /// Raft did not take a pipeline's message.
@@ -105,9 +103,6 @@ public struct PeerRefusal: Error, Sendable, Hashable {
         PeerRefusal(500, "failed to save KV snapshot (\(error))")
     }
 
-    public static func unprocessedSnapshot(_ error: some Error) -> PeerRefusal {
-        PeerRefusal(500, "failed to process raft message (\(error))")
-    }
 
     /// For a message that a removed member sent: that member stops when it reads this.
     public static let removedSender: PeerRefusal = {

@@ -7,7 +7,6 @@ struct FindingLog {
     /// Findings beyond the limit.
     private(set) var unlisted = 0
 
-    var hasDamage: Bool { self.unlisted > 0 || self.findings.contains(where: \.isDamage) }
 
     mutating func add(_ finding: Finding) {
         guard self.findings.count < Self.limit else {

@@ -136,4 +136,5 @@ public struct RecoveryProgress: Sendable, Hashable {
     }
 }
 
+/// Is told how far a long step has come.
 public typealias ProgressReport = (RecoveryProgress) -> Void
