@@ -21,7 +21,9 @@ public struct AgentIdentity: Sendable {
 
     /// Where this machine is reached, as its controller knows it; nil while it has not joined.
     public func host(on disk: any Disk) throws(RuntimeError) -> String? {
-        try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.hostFile) }.map { String(decoding: $0, as: UTF8.self) }
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.hostFile) }.map {
+            String(decoding: $0, as: UTF8.self)
+        }
     }
 
     /// Which machine this is, whatever its name and address: an id that is made with the directory of its members.
@@ -102,7 +104,8 @@ public struct AgentIdentity: Sendable {
 
     /// New connections use it at once.
     func replaceCertificate(_ certificate: String, on disk: any Disk) throws(RuntimeError) {
-        try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.certificateFile, with: Array(certificate.utf8)) }
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.certificateFile, with: Array(certificate.utf8))
+        }
     }
 
     /// The public key, PEM, and when the certificate ends.

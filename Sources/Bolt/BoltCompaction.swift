@@ -52,8 +52,10 @@ public final class BoltCopy: @unchecked Sendable {
         public var bucket: [UInt8]
         public var key: [UInt8]
 
-        public init(bucket: [UInt8], key: [UInt8]) { self.bucket = bucket
-        self.key = key }
+        public init(bucket: [UInt8], key: [UInt8]) {
+            self.bucket = bucket
+            self.key = key
+        }
     }
 
     /// Gives keys the values that they have in a later snapshot of the database, durably.

@@ -95,8 +95,10 @@ extension StatusError {
             self.causes = errors.errors
         default: self.init(500, "InternalError", "\(error)")
         }
-        if self.name == nil, !name.isEmpty { self.kind = plural
-        self.name = name }
+        if self.name == nil, !name.isEmpty {
+            self.kind = plural
+            self.name = name
+        }
     }
 
     init(_ error: ObjectStoreError, subject: String) {

@@ -65,8 +65,10 @@ struct ProgressMeter {
 
     /// - Returns: What to show; nil when it is too early to show anything.
     mutating func report(_ progress: ActionProgress, at now: Duration) -> String? {
-        if progress.phase != self.phase { self.phase = progress.phase
-        self.phaseStart = now }
+        if progress.phase != self.phase {
+            self.phase = progress.phase
+            self.phaseStart = now
+        }
         guard now - self.last >= Self.interval else { return nil }
         self.last = now
         return progress.text(after: now - self.phaseStart)

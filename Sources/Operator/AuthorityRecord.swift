@@ -19,7 +19,9 @@ public struct AuthorityRecord: StoredObject {
         /// Whether it came with a cluster that was adopted; nil for those that the controller made.
         public var isAdopted: Bool?
 
-        public init(certificate: String, key: [UInt8], signsSince: Int64? = nil, neededUntil: Int64? = nil, isAdopted: Bool? = nil) {
+        public init(
+            certificate: String, key: [UInt8], signsSince: Int64? = nil, neededUntil: Int64? = nil, isAdopted: Bool? = nil
+        ) {
             self.certificate = certificate
             self.key = key
             self.signsSince = signsSince

@@ -37,7 +37,6 @@ extension RaftNode {
         /// Whether a leader that is removed or made a learner steps down.
         public var stepDownOnRemoval = false
 
-
         public init(id: UInt64, seed: UInt64) {
             self.id = id
             self.seed = seed

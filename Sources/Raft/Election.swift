@@ -72,8 +72,10 @@ extension RaftNode {
 
     /// Answers a (pre-)candidate. A learner votes too: it may have been made a voter and not know it.
     mutating func receiveVote(_ message: RaftMessage) {
-        if planted(.votesTwice), message.kind == .vote { self.vote = 0
-        self.leader = 0 }
+        if planted(.votesTwice), message.kind == .vote {
+            self.vote = 0
+            self.leader = 0
+        }
         let canVote =
             self.vote == message.from || self.vote == 0 && self.leader == 0
             || message.kind == .preVote && message.term > self.term

@@ -163,8 +163,10 @@ public struct RaftNode {
     }
 
     mutating func reset(term: UInt64) {
-        if self.term != term { self.term = term
-        self.vote = 0 }
+        if self.term != term {
+            self.term = term
+            self.vote = 0
+        }
         self.leader = 0
         self.electionElapsed = 0
         self.heartbeatElapsed = 0

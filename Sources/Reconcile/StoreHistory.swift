@@ -25,8 +25,10 @@ struct StoreHistory: Sendable {
     /// - Returns: The revision to compact at; nil when all of the history is to be kept.
     mutating func note(_ revision: Int64, at uptime: Duration, written: Int) -> Int64? {
         // A store that was replaced by an older one begins anew.
-        if let last = self.marks.last, last.revision > revision { self.marks = []
-        self.dropped = 1 }
+        if let last = self.marks.last, last.revision > revision {
+            self.marks = []
+            self.dropped = 1
+        }
         defer { self.marks.append(Mark(revision: revision, uptime: uptime, written: written)) }
         let (age, bytes) = (self.age, self.bytes)
         let due = self.marks.lastIndex { uptime - $0.uptime >= age || written - $0.written >= bytes }

@@ -118,7 +118,9 @@ struct PortRegistry: Sendable {
     }
 
     private func owner(of port: Int) throws(RuntimeError) -> Owner? {
-        let text = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.contents(of: self.file(of: port), limit: 8192) }
+        let text = try RuntimeError.onDisk { () throws(DiskError) in
+            try self.disk.contents(of: self.file(of: port), limit: 8192)
+        }
         let lines = (text ?? []).split(separator: UInt8(ascii: "\n"), maxSplits: 1).map { String(decoding: $0, as: UTF8.self) }
         // A reservation that names no place is void.
         guard let path = lines.first, path.hasPrefix("/"), !path.utf8.contains(0) else { return nil }

@@ -151,7 +151,9 @@ public actor ProcessRuntime: Runtime {
     /// Every place in a cluster's directory, whosever it is.
     func allPlaces(of cluster: ClusterPlace) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
         let path = try cluster.directory()
-        let names = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.stat(path) == nil ? [] : self.disk.list(path) }
+        let names = try RuntimeError.onDisk { () throws(DiskError) in
+            try self.disk.stat(path) == nil ? [] : self.disk.list(path)
+        }
         var places: [(MemberDirectory, MemberRecord)] = []
         for name in names {
             guard let directory = try? cluster.memberDirectory(name), let record = try directory.record(on: self.disk)

@@ -54,7 +54,9 @@ public struct LogFollower {
     }
 
     private func successor() throws(WALError) -> SegmentName? {
-        let names = try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }.compactMap { SegmentName($0) }
+        let names = try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }.compactMap {
+            SegmentName($0)
+        }
         guard let next = names.filter({ $0.sequence > self.name.sequence }).min() else { return nil }
         guard next.sequence == self.name.sequence + 1 else {
             throw WALError(.missingSegment, self.directory, "segments between \(self.name) and \(next) are gone")

@@ -51,7 +51,8 @@ public enum LogReader {
         guard try WALError.onDisk({ () throws(DiskError) in try disk.stat(directory) })?.isDirectory == true else {
             throw WALError(.notFound, directory, "there is no log here")
         }
-        let names = try WALError.onDisk { () throws(DiskError) in try disk.list(directory) }.compactMap { SegmentName($0) }.sorted()
+        let names = try WALError.onDisk { () throws(DiskError) in try disk.list(directory) }.compactMap { SegmentName($0) }
+            .sorted()
         guard !names.isEmpty else { throw WALError(.notFound, directory, "the directory holds no segment of a log") }
         return names
     }

@@ -10,7 +10,8 @@ struct MemberDoorsTests {
         var options = options([place])
         options.security = security
         return etcdArguments(
-            place, options, EngineProgram(type: .etcd, path: "/x", version: "3.5.21"), in: MemberDirectory(path: "/a"), at: doors)
+            place, options, EngineProgram(type: .etcd, path: "/x", version: "3.5.21"), in: MemberDirectory(path: "/a"),
+            at: doors)
     }
 
     private static func value(_ flag: String, _ arguments: [String]) -> String? {

@@ -184,8 +184,10 @@ struct AcceptedSpec {
     var uid: String
     var spec: Node
 
-    init(uid: String, spec: Node) { self.uid = uid
-    self.spec = spec }
+    init(uid: String, spec: Node) {
+        self.uid = uid
+        self.spec = spec
+    }
 
     /// Nil where nothing was accepted of that object.
     init?(of document: Node) {

@@ -242,8 +242,10 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
 
     func tick(_ now: NIODeadline) {
         let untaken = (try? self.context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-        if untaken != self.untaken { self.untaken = untaken
-        self.silentSince = now }
+        if untaken != self.untaken {
+            self.untaken = untaken
+            self.silentSince = now
+        }
         if self.isInUse(now) { self.presence.isUsed() } else { self.presence.isIdle(since: self.silentSince) }
         // Where nothing waits for the client, it waits for us.
         if self.phase == .asked || self.phase == .answering, untaken == 0 { return }

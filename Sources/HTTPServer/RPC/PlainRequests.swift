@@ -28,8 +28,10 @@ struct PlainRequest {
     /// Told when the client has read enough to be sent more.
     var waiting: [EventLoopPromise<Void>] = []
 
-    init(_ head: RequestHead, at now: NIODeadline) { self.head = head
-    self.since = now }
+    init(_ head: RequestHead, at now: NIODeadline) {
+        self.head = head
+        self.since = now
+    }
 }
 
 /// The requests of a connection that are not gRPC. They go to the handler that those over HTTP/1 go to.

@@ -35,8 +35,10 @@ struct Waiters {
 
     /// Removes all.
     mutating func removeAll() -> [Waiter] {
-        defer { self.slots = []
-        self.free = [] }
+        defer {
+            self.slots = []
+            self.free = []
+        }
         return self.slots.compactMap(\.waiter)
     }
 }

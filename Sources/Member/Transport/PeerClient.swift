@@ -86,8 +86,10 @@ final class AnswerCollector: ChannelInboundHandler {
     }
 
     /// For the next answer on a connection that is kept.
-    func expect(_ promise: EventLoopPromise<PeerClient.Answer>) { self.promise = promise
-    self.answer = nil }
+    func expect(_ promise: EventLoopPromise<PeerClient.Answer>) {
+        self.promise = promise
+        self.answer = nil
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch self.unwrapInboundIn(data) {

@@ -30,7 +30,9 @@ final class SnapshotReceiver: Sendable {
             let path = files.receivedDatabasePath(index)
             let part = "\(path).\(number)\(MemberDirectory.partSuffix)"
             do throws(MemberError) {
-                guard try MemberError.onDisk({ () throws(DiskError) in try Self.write(part, disk, mailbox, took) }) else { return }
+                guard try MemberError.onDisk({ () throws(DiskError) in try Self.write(part, disk, mailbox, took) }) else {
+                    return
+                }
                 try Self.check(part, index, disk)
                 try MemberError.onDisk { () throws(DiskError) in
                     try disk.rename(part, to: path)

@@ -330,8 +330,10 @@ package struct MemberCore: ~Copyable {
             self.updateTokens(request.operation, at: entry.index)
         }
         if case .confChange(let change) = content { try self.configure(change, isVoid: result.isFailure) }
-        if content.changesMembers { self.effects.hasNewMembers = true
-        self.isStorageDue = true }
+        if content.changesMembers {
+            self.effects.hasNewMembers = true
+            self.isStorageDue = true
+        }
         if case .request(let request) = content, case .leaseRevoke(let revoke) = request.operation {
             self.revoking[revoke.id] = nil
         }

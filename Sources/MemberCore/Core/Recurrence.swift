@@ -34,9 +34,11 @@ struct Recurrence: Sendable {
     mutating func news(at uptime: Duration) -> News? {
         guard let due, uptime >= due else { return nil }
         if self.unsaid > 0 {
-            defer { self.unsaid = 0
-            self.longest = .zero
-            self.due = uptime + Self.interval }
+            defer {
+                self.unsaid = 0
+                self.longest = .zero
+                self.due = uptime + Self.interval
+            }
             return .again(count: self.unsaid, longest: self.longest)
         }
         let total = self.total

@@ -7,8 +7,10 @@ package struct KeyHashes: Sendable {
         var id: UInt64
         var response: HashKVResponse
 
-        package init(id: UInt64, response: HashKVResponse) { self.id = id
-        self.response = response }
+        package init(id: UInt64, response: HashKVResponse) {
+            self.id = id
+            self.response = response
+        }
     }
 
     /// Who asked.

@@ -103,7 +103,6 @@ public struct PeerRefusal: Error, Sendable, Hashable {
         PeerRefusal(500, "failed to save KV snapshot (\(error))")
     }
 
-
     /// For a message that a removed member sent: that member stops when it reads this.
     public static let removedSender: PeerRefusal = {
         var refusal = PeerRefusal(403, "")

@@ -41,8 +41,10 @@ struct SentArchiveState: Sendable {
     /// The archive on this machine has grown, or is known to be complete until later.
     mutating func add(_ local: ArchiveObservation, at now: Timestamp) {
         // The entries of another cluster are counted anew.
-        if local.clusterID != self.clusterID { self.clusterID = local.clusterID
-        self.waiting = WaitingEntries() }
+        if local.clusterID != self.clusterID {
+            self.clusterID = local.clusterID
+            self.waiting = WaitingEntries()
+        }
         self.waiting.add(local.position.index, at: now)
         // While the bucket has all that there is, what this machine knows of the time holds for it too.
         if self.isOf(local), self.sent?.position == local.position {

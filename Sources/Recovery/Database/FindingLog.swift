@@ -7,7 +7,6 @@ struct FindingLog {
     /// Findings beyond the limit.
     private(set) var unlisted = 0
 
-
     mutating func add(_ finding: Finding) {
         guard self.findings.count < Self.limit else {
             if finding.isDamage, !self.seen.contains(finding) { self.unlisted += 1 }

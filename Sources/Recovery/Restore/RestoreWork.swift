@@ -157,8 +157,10 @@ struct RestoreWork {
     }
 
     private mutating func describe(_ stream: EntryStream, _ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
-        if outcome.index > 0 { self.report.index = outcome.index
-        self.report.term = outcome.term }
+        if outcome.index > 0 {
+            self.report.index = outcome.index
+            self.report.term = outcome.term
+        }
         for origin in stream.origins where origin.first <= outcome.index {
             let entries = origin.first...min(origin.last, outcome.index)
             self.report.parts.append(

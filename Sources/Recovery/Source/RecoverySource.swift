@@ -121,7 +121,8 @@ public struct RecoverySource: Sendable, Hashable {
             if hasSnap {
                 for name in try RecoveryError.onDisk({ () throws(DiskError) in try disk.list(snap) })
                 where name == "db" || Self.isReceivedDatabase(name) {
-                    guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat("\(snap)/\(name)") }) else { continue }
+                    guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat("\(snap)/\(name)") })
+                    else { continue }
                     let file = Self.bare("\(snap)/\(name)", info)
                     if name == "db" { database = file } else { databases.append(file) }
                 }

@@ -43,8 +43,10 @@ struct OldCluster: Sendable, Hashable {
 
         init(_ version: String) {
             let parts = version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
-            if parts.count == 2 { self.major = parts[0]
-            self.minor = parts[1] }
+            if parts.count == 2 {
+                self.major = parts[0]
+                self.minor = parts[1]
+            }
         }
 
         static func < (left: Release, right: Release) -> Bool { (left.major, left.minor) < (right.major, right.minor) }

@@ -12,8 +12,10 @@ struct ReportContents: Sendable {
     /// What a person should act on.
     private var summary: [String] = []
 
-    init(cluster: String, redaction: Redaction) { self.cluster = cluster
-    self.redaction = redaction }
+    init(cluster: String, redaction: Redaction) {
+        self.cluster = cluster
+        self.redaction = redaction
+    }
 
     /// - Parameter lines: None where all is well.
     mutating func setSummary(_ lines: [String]) { self.summary = lines.map(self.redaction.text) }

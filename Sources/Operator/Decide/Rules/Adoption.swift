@@ -104,7 +104,9 @@ extension Draft {
         return self.wait("The running cluster is not taken over: \(reason).", for: .seconds(1))
     }
 
-    private mutating func beginAdoption(of wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership) -> Turn {
+    private mutating func beginAdoption(
+        of wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership
+    ) -> Turn {
         var adoption = AdoptionStatus(source: wanted)
         adoption.members = seen.members.map { FormerMember($0.entry) }
         adoption.listed = membership.members.map { String($0.id, radix: 16) }
