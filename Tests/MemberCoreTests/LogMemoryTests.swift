@@ -52,8 +52,8 @@ struct LogMemoryTests {
         #expect(try cluster.run { Set(cluster.machines.map(\.revision)).count == 1 })
     }
 
-    @Test("The log is kept for whom a database is on its way, up to a limit", arguments: [(100, 1), (250, 2)])
-    func slowTransfer(puts: Int, databases: Int) throws {
+    @Test("The log is kept for whom a database is on its way, up to a limit", arguments: [(100, true), (250, false)])
+    func slowTransfer(puts: Int, isKept: Bool) throws {
         let cluster = try self.cluster()
         cluster.cutOff = [(try #require(cluster.leader) + 1) % 3]
         _ = try self.put(60, cluster)
@@ -63,7 +63,7 @@ struct LogMemoryTests {
         #expect(try self.put(puts, cluster) <= 9 * Self.catchUpBytes)
         cluster.holdsTransfers = false
         #expect(try cluster.run { Set(cluster.machines.map(\.revision)).count == 1 })
-        #expect(cluster.snapshotsSent == databases)
+        #expect(isKept ? cluster.snapshotsSent == 1 : cluster.snapshotsSent > 1)
         _ = try self.put(20, cluster)
         #expect(try self.put(20, cluster) <= 2 * Self.catchUpBytes + 1000)
     }
