@@ -96,6 +96,7 @@ private func isQualifiedName(_ text: Substring) -> Bool {
         && text.utf8.allSatisfy { isAlphanumeric($0) || [0x2D, 0x2E, 0x5F].contains($0) }
 }
 
+/// Whether a text can be one label of a DNS name.
 public func isLabel(_ text: some StringProtocol, isLowercase: Bool) -> Bool {
     let bytes = Array(text.utf8)
     guard (1...63).contains(bytes.count) else { return false }

@@ -20,8 +20,6 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var segmentBytes: Int64 = 64_000_000
     public var heartbeatInterval: Duration = .milliseconds(100)
     public var electionTimeout: Duration = .seconds(1)
-    /// Whether a member that starts waits less than a whole election timeout before it first campaigns.
-    public var initialElectionTickAdvance = true
     public var listenPeerURLs = ["http://localhost:2380"]
     public var listenClientURLs = ["http://localhost:2379"]
     /// Where HTTP is served to clients. Where there are any, the URLs above are for gRPC alone.

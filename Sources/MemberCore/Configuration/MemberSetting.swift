@@ -60,7 +60,7 @@ struct MemberSetting: Sendable {
         .used("election-timeout") { (it, text) throws(Expected) in
             it.electionTimeout = .milliseconds(try number(text, 1...50_000))
         },
-        .bool("initial-election-tick-advance") { $0.initialElectionTickAdvance = $1 },
+        MemberSetting(name: "initial-election-tick-advance", isBool: true, support: .ignored(why: "")),
         .urls("listen-peer-urls") { $0.listenPeerURLs = $1 },
         .urls("listen-client-urls") { $0.listenClientURLs = $1 },
         .urls("listen-client-http-urls") { $0.listenClientHTTPURLs = $1 },
