@@ -45,7 +45,7 @@ extension HostAuthority: Registrar {
             metadata: ObjectMeta(name: name),
             spec: EtcdHostSpec(address: "\(HostAndPort(host: host, port: request.port))"))
         (object.metadata.labels, object.metadata.creationTimestamp) = (request.labels, self.clock.now())
-        (object.metadata.uid, object.metadata.finalizers) = (newUID(), EtcdHost.finalizers)
+        (object.metadata.uid, object.metadata.finalizers) = (newUID(), [membersFinalizer])
         object.metadata.annotations[machineAnnotation] = request.machine.map { String($0.prefix(64)) }
         object.metadata.generation = 1
         do throws(ObjectStoreError) {

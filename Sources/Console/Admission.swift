@@ -30,8 +30,6 @@ public protocol AdmittedResource: Resource, Documented, StoredObject, Hashable {
 /// The rules for a resource that its owner creates, changes or deletes, whether in a file or over HTTP. Pure functions: the
 /// caller stores the result, if the stored resource has not changed meanwhile.
 public enum Admission {
-    /// Removed once the members of a deleted cluster are stopped.
-    public static let membersFinalizer = "quorate.dev/members"
     /// Annotations and finalizers of the controller's own: owners neither change nor remove them.
     public static let controllerPrefix = "quorate.dev/"
 
@@ -178,7 +176,7 @@ public enum AdmissionError: Error, Hashable, CustomStringConvertible {
 }
 
 extension EtcdCluster: AdmittedResource {
-    public static var finalizers: [String] { [Admission.membersFinalizer] }
+    public static var finalizers: [String] { [membersFinalizer] }
 
     public mutating func complete(from existing: EtcdCluster?) {
         self.spec.engine.complete(from: existing?.spec.engine)
@@ -276,7 +274,7 @@ extension EtcdRestore: AdmittedResource {
 
 extension EtcdHost: AdmittedResource {
     /// A machine that is deleted stays until it has no members: one that is away would else come back with them, and serve.
-    public static var finalizers: [String] { [Admission.membersFinalizer] }
+    public static var finalizers: [String] { [membersFinalizer] }
 
     public static func refusals(changing old: EtcdHost, to new: EtcdHost) -> [SpecError] {
         old.spec.address == new.spec.address ? [] : [.init("spec.address", "is written when the machine joins")]

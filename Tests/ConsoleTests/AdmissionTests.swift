@@ -1,3 +1,4 @@
+internal import Operator
 import ClusterAPI
 import Console
 import Platform
@@ -29,7 +30,7 @@ import Testing
         #expect(cluster.metadata.generation == 1)
         #expect(cluster.metadata.creationTimestamp == self.now)
         #expect(cluster.metadata.deletionTimestamp == nil)
-        #expect(cluster.metadata.finalizers == [Admission.membersFinalizer])
+        #expect(cluster.metadata.finalizers == [membersFinalizer])
         #expect(cluster.status == EtcdClusterStatus())
     }
 

@@ -66,10 +66,10 @@ import YAML
             try await api.send("PUT", QuietAPI.orders, clusterText("orders", replicas: 5))
             var cluster = try await api.cluster()
             #expect(cluster.spec.replicas == 5)
-            #expect(cluster.metadata.finalizers == [Admission.membersFinalizer, "example.com/hold"])
+            #expect(cluster.metadata.finalizers == [membersFinalizer, "example.com/hold"])
             try await api.send("PUT", QuietAPI.orders, clusterText("orders", metadata: #","finalizers":[]"#))
             cluster = try await api.cluster()
-            #expect(cluster.metadata.finalizers == [Admission.membersFinalizer], "the controller's own stays")
+            #expect(cluster.metadata.finalizers == [membersFinalizer], "the controller's own stays")
         }
     }
 

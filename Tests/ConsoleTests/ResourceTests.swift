@@ -29,7 +29,7 @@ import YAML
             let deleted = try await server.send(.DELETE, "\(Server.clusters)/orders")
             #expect(deleted.code == 200 && deleted.json["kind"]?.string == "EtcdCluster")
             var waiting = try await server.cluster("orders")
-            #expect(waiting.metadata.deletionTimestamp != nil && waiting.metadata.finalizers == [Admission.membersFinalizer])
+            #expect(waiting.metadata.deletionTimestamp != nil && waiting.metadata.finalizers == [membersFinalizer])
             // The operator's part.
             waiting.metadata.finalizers = []
             _ = try await ObjectStore(server.store).update(waiting)

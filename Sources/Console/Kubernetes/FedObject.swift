@@ -160,13 +160,13 @@ extension FedObject {
     private func finalizers(in document: Node) -> [String]? {
         let present = document.finalizers
         let isGoing = document["metadata"]?["deletionTimestamp"]?.string != nil
-        let has = present.contains(Admission.membersFinalizer)
+        let has = present.contains(membersFinalizer)
         let wants = self.object.map(Self.mustWait) ?? false
         // One that is being deleted takes no finalizer any more, and keeps the one it has until the controller is done. So does
         // one with a status: it was accepted once.
         let isNew = self.object == nil && document["status"]?.mapping?.isEmpty ?? true
         guard has != wants, isNew || self.object != nil && !isGoing else { return nil }
-        return present.filter { $0 != Admission.membersFinalizer } + (wants ? [Admission.membersFinalizer] : [])
+        return present.filter { $0 != membersFinalizer } + (wants ? [membersFinalizer] : [])
     }
 
     /// Whether the object must not go before the controller has done its part. What is kept needs no one's time.

@@ -52,7 +52,7 @@ struct ObjectPush {
         ]
         metadata["labels"] = self.changes([:], object.metadata.labels)
         metadata["annotations"] = self.changes([:], object.metadata.annotations)
-        let own = FedObject.mustWait(object) ? [Admission.membersFinalizer] : []
+        let own = FedObject.mustWait(object) ? [membersFinalizer] : []
         let finalizers = own + object.metadata.foreignFinalizers
         if !finalizers.isEmpty { metadata["finalizers"] = .sequence(finalizers.map { .string($0) }) }
         return .mapping(["metadata": .mapping(metadata), "spec": object.document["spec"] ?? .mapping([:])])

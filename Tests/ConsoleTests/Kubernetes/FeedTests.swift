@@ -18,7 +18,7 @@ import YAML
         #expect(cluster.spec.runtime.kubernetes != nil, "where it runs was left out")
         #expect(cluster.metadata.uid == desk.known()?.uid)
         #expect(cluster.metadata.generation == 1)
-        #expect(cluster.metadata.finalizers == [Admission.membersFinalizer])
+        #expect(cluster.metadata.finalizers == [membersFinalizer])
         // Data that is kept needs nobody's time, so nothing must wait in Kubernetes.
         #expect(desk.finalizers().isEmpty)
     }
@@ -26,7 +26,7 @@ import YAML
     @Test func aFinalizerStandsWhereDeletionIsWork() async throws {
         let desk = try await KubernetesDesk()
         try await desk.apply("replicas: 3, deletionPolicy: Delete")
-        #expect(desk.finalizers() == [Admission.membersFinalizer])
+        #expect(desk.finalizers() == [membersFinalizer])
         try desk.edit("spec: {deletionPolicy: Retain}")
         await desk.hear()
         #expect(desk.finalizers().isEmpty)
@@ -127,7 +127,7 @@ import YAML
         try await desk.restart()
         #expect(try await desk.cluster() == nil)
         #expect(desk.known()?["status"]?["clusterID"]?.string == "abc")
-        #expect(desk.finalizers() == [Admission.membersFinalizer])
+        #expect(desk.finalizers() == [membersFinalizer])
         try desk.edit("spec: {maintenance: null}")
         await desk.hear()
         #expect(try await desk.cluster()?.status.clusterID == "abc")
