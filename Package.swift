@@ -45,24 +45,26 @@ let core: [Target] = [
     .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     room("EtcdWire"),
     room("Digests", isCore ? [] : [crypto]),
-    // Floor 2: formats, protocols, and the words users see.
+    // Floor 2: the words that the rooms above share.
+    room("Domain", ["Platform", "YAML"]),
+    // Floor 3: formats, protocols, and the words users see.
     room("Bolt", ["Platform", "CPlatform", "EtcdWire"]),
     room("WriteAheadLog", ["Platform", "EtcdWire"]),
     room("Raft", ["EtcdWire"]),
     room("EtcdAPI", ["EtcdWire"]),
-    room("ClusterAPI", ["Platform", "YAML"]),
-    room("Backups", ["Platform", "EtcdWire", "YAML", "Digests"]),
-    room("Runtimes", ["Platform", "CPlatform"]),
+    room("ClusterAPI", ["Platform", "Domain", "YAML"]),
+    room("Backups", ["Platform", "Domain", "EtcdWire", "YAML", "Digests"]),
+    room("Runtimes", ["Platform", "Domain", "CPlatform"]),
     room("Histories", ["EtcdWire"]),
     room("KineTable", ["Platform", "CSQLite"]),
     .target(name: "CPages", exclude: ["report.html", "dashboard.html"]),
     room("Pages", ["CPages"]),
-    // Floor 3: the state machine of the store, and controller machinery.
+    // Floor 4: the state machine of the store, and controller machinery.
     room("Store", ["Platform", "YAML", "EtcdWire", "Bolt"]),
     room("Reconcile", ["Platform", "EtcdWire", "EtcdAPI", log]),
-    room("Drills", ["Platform", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories"]),
+    room("Drills", ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories"]),
     room("Kubernetes", ["Platform", "YAML"]),
-    // Floor 4: the controller's memory, and what is read without one.
+    // Floor 5: the controller's memory, and what is read without one.
     room(
         "EmbeddedStore",
         [
@@ -71,14 +73,17 @@ let core: [Target] = [
         ]),
     room(
         "Recovery",
-        ["Platform", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Backups", "KineTable", "Store"]),
+        ["Platform", "Domain", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Backups", "KineTable", "Store"]),
     room("MemberCore", ["Platform", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Store"]),
     room("Gateway", ["Platform", "EtcdWire"]),
-    // Floor 5: what is decided, and the hands that carry it out.
+    // Floor 6: what is decided, and the hands that carry it out.
     room(
         "Operator",
-        ["Platform", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Backups", "Runtimes", "Reconcile", "Recovery", log]),
-    // Floor 6: what other programs are told.
+        [
+            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Backups", "Runtimes", "Reconcile", "Recovery",
+            log,
+        ]),
+    // Floor 7: what other programs are told.
     room("Monitoring", ["YAML", "Operator"]),
     .target(name: "TestSupport", dependencies: ["Platform"], path: "Tests/TestSupport", swiftSettings: settings),
     .target(
@@ -88,13 +93,14 @@ let core: [Target] = [
     tests("TidyTests", [], isHot: true),
     tests("PlatformTests", ["Platform"]),
     tests("YAMLTests", ["YAML"]),
+    tests("DomainTests", ["Platform", "Domain"]),
     tests("EtcdWireTests", ["Platform", "EtcdWire"], isHot: true),
     tests("DigestsTests", ["Digests"]),
     tests("BoltTests", ["Platform", "Bolt", "TestSupport"], isHot: true),
     tests("WriteAheadLogTests", ["Platform", "EtcdWire", "WriteAheadLog", "TestSupport"], isHot: true),
     tests("RaftTests", ["EtcdWire", "Raft"], exclude: ["Scenarios"]),
-    tests("ClusterAPITests", ["Platform", "YAML", "ClusterAPI"]),
-    tests("BackupsTests", ["Platform", "Digests", "Backups"]),
+    tests("ClusterAPITests", ["Platform", "Domain", "YAML", "ClusterAPI"]),
+    tests("BackupsTests", ["Platform", "Domain", "Digests", "Backups"]),
     tests(
         "StoreTests",
         ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "TestSupport"] + (isCore ? [] : ["EtcdClient"]),
@@ -104,7 +110,7 @@ let core: [Target] = [
     tests(
         "EmbeddedStoreTests", ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "EmbeddedStore"],
         isHot: true),
-    tests("KineTableTests", ["Platform", "CSQLite", "KineTable", "EtcdWire", "Bolt", "Recovery", "TestSupport"]),
+    tests("KineTableTests", ["Platform", "Domain", "CSQLite", "KineTable", "EtcdWire", "Bolt", "Recovery", "TestSupport"]),
     tests("HistoriesTests", ["Platform", "EtcdWire", "Store", "Histories"], exclude: ["Histories"]),
     tests("DrillsTests", ["Platform", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills"]),
     tests("PagesTests", ["Platform", "YAML", "ClusterAPI", "Drills", "Pages", "TestSupport"]),
@@ -113,7 +119,8 @@ let core: [Target] = [
     tests(
         "OperatorTests",
         [
-            "Platform", "CSQLite", "EtcdWire", "EtcdAPI", "ClusterAPI", "Digests", "Backups", "WriteAheadLog", "Runtimes",
+            "Platform", "Domain", "CSQLite", "EtcdWire", "EtcdAPI", "ClusterAPI", "Digests", "Backups", "WriteAheadLog",
+            "Runtimes",
             "Reconcile", "EmbeddedStore", "Recovery", "Operator", log,
         ]),
     tests(
@@ -122,7 +129,7 @@ let core: [Target] = [
 
 /// The rooms on the network, lowest floor first, and their tests.
 let network: [Target] = [
-    // Floor 2.
+    // Floor 3.
     room(
         "Certificates",
         [
@@ -134,7 +141,7 @@ let network: [Target] = [
             .product(name: "SwiftASN1", package: "swift-asn1"),
             .product(name: "X509", package: "swift-certificates"),
         ]),
-    // Floor 3.
+    // Floor 4.
     room(
         "HTTPServer",
         [
@@ -154,7 +161,7 @@ let network: [Target] = [
             .product(name: "NIOCore", package: "swift-nio"),
         ]),
     room("ObjectStorage", ["Platform", "Backups", crypto]),
-    // Floor 5.
+    // Floor 6.
     room(
         "Member",
         [
@@ -165,7 +172,7 @@ let network: [Target] = [
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
         ]),
-    // Floor 6: the faces.
+    // Floor 7: the faces.
     room(
         "Console",
         [
@@ -179,13 +186,15 @@ let network: [Target] = [
     room(
         "Simulation",
         [
-            "Platform", "EtcdWire", "Digests", "EtcdAPI", "ClusterAPI", "Bolt", "Raft", "Store", "MemberCore", "Operator",
+            "Platform", "Domain", "EtcdWire", "Digests", "EtcdAPI", "ClusterAPI", "Bolt", "Raft", "Store", "MemberCore",
+            "Operator",
             "Histories", "Runtimes", "Reconcile", log,
         ]),
     room(
         "Agents",
         [
-            "Platform", "YAML", "Digests", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
+            "Platform", "Domain", "YAML", "Digests", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes",
+            "Reconcile",
             "Kubernetes", "Operator", log,
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
             .product(name: "NIOCore", package: "swift-nio"),
@@ -194,11 +203,12 @@ let network: [Target] = [
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
         ]),
-    // Floor 7: wiring.
+    // Floor 8: wiring.
     .executableTarget(
         name: "quorate",
         dependencies: [
-            "Platform", "YAML", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Backups", "Certificates", "Runtimes",
+            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Backups", "Certificates",
+            "Runtimes",
             "Reconcile", "EmbeddedStore", "Recovery", "MemberCore", "Member", "HTTPServer", "Operator", "Console", "Agents",
             "Simulation", "Drills", "Pages", "ObjectStorage", "Kubernetes", log,
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -249,11 +259,11 @@ let network: [Target] = [
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOHPACK", package: "swift-nio-http2"),
         ]),
-    tests("RuntimesTests", ["Platform", "Runtimes", "quorate"]),
+    tests("RuntimesTests", ["Platform", "Domain", "Runtimes", "quorate"]),
     tests(
         "RecoveryTests",
         [
-            "Platform", "YAML", "EtcdWire", "Bolt", "WriteAheadLog", "Backups", "Store", "Recovery", "Mutations",
+            "Platform", "Domain", "YAML", "EtcdWire", "Bolt", "WriteAheadLog", "Backups", "Store", "Recovery", "Mutations",
             "TestSupport",
         ]),
     tests(
@@ -269,7 +279,8 @@ let network: [Target] = [
     tests(
         "AgentsTests",
         [
-            "Platform", "YAML", "ClusterAPI", "EmbeddedStore", "EtcdAPI", "Operator", "Reconcile", "Runtimes", "Kubernetes",
+            "Platform", "Domain", "YAML", "ClusterAPI", "EmbeddedStore", "EtcdAPI", "Operator", "Reconcile", "Runtimes",
+            "Kubernetes",
             "FakeKubernetes", "Agents", "Certificates", "TestSupport", "quorate", "Console", "EtcdWire", log,
         ], exclude: ["Stored"]),
     tests("SimulationTests", ["Platform", "ClusterAPI", "Reconcile", "Operator", "Simulation"]),
@@ -289,7 +300,8 @@ let network: [Target] = [
     tests(
         "EndToEndTests",
         [
-            "Platform", "YAML", "EtcdWire", "EtcdAPI", "Certificates", "EtcdClient", "ClusterAPI", "Backups", "Reconcile",
+            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "Certificates", "EtcdClient", "ClusterAPI", "Backups",
+            "Reconcile",
             "Operator", "HTTPServer", "Kubernetes", "FakeKubernetes", "TestSupport", "quorate", log,
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
             .product(name: "NIOCore", package: "swift-nio"),

@@ -1,3 +1,4 @@
+internal import Domain
 internal import FoundationEssentials
 internal import Platform
 internal import Runtimes
@@ -37,7 +38,7 @@ enum AgentCall: Codable, Sendable {
     /// Part of a file of restored data; its bytes follow the call. The first part makes room for all others.
     case receive(member: String, path: String, offset: Int64, isFirst: Bool)
     /// Puts the received data in place.
-    case fill(member: String, origin: DataOrigin, report: String)
+    case fill(member: String, origin: DataOrigin, report: RestoredData)
 
     case list(path: String)
     case stat(path: String)

@@ -1,5 +1,6 @@
 internal import AsyncHTTPClient
 internal import Certificates
+internal import Domain
 internal import NIOCore
 internal import NIOSSL
 internal import Platform
@@ -157,7 +158,7 @@ struct AgentLink: Sendable {
 
     /// Sends a directory of data, and has the agent put it in place.
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String,
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData,
         through caller: AgentCaller
     ) async throws(RuntimeError) {
         var isFirst = true

@@ -1,3 +1,4 @@
+public import Domain
 public import Runtimes
 
 /// Where members run, by each cluster's ``RuntimeKind``: the one place that tells clusters of one kind from those of another.
@@ -144,7 +145,7 @@ public struct ChosenRuntime: Runtime {
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {
         try await self.runtime(of: cluster).fill(member, of: cluster, from: origin, with: directory, report: report)
     }

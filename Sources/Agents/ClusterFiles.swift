@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import Runtimes
 
@@ -59,7 +60,7 @@ struct ClusterFiles: Sendable {
 
     /// Puts received data in place of a member's.
     func fill(
-        _ member: String, from origin: DataOrigin, report: String, of cluster: ClusterPlace
+        _ member: String, from origin: DataOrigin, report: RestoredData, of cluster: ClusterPlace
     ) async throws(RuntimeError) {
         let received = "\(cluster.dataDirectory)/\(member)/\(Self.received)"
         try await self.runtime.fill(member, of: cluster, from: origin, with: received, report: report)

@@ -1,4 +1,5 @@
 internal import ClusterAPI
+public import Domain
 public import EtcdAPI
 public import Logging
 internal import Operator
@@ -291,7 +292,7 @@ public final class Hosts: Runtime {
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {
         let link = try self.link(toMachineOf: member, cluster)
         try await link.fill(member, of: cluster, from: origin, with: directory, report: report, through: self.caller)

@@ -1,3 +1,5 @@
+internal import Domain
+
 extension Engine {
     /// The releases of etcd whose API and disk format the native engine can keep.
     static let nativeVersions = ["3.5", "3.6"]
@@ -57,7 +59,9 @@ extension Engine {
         guard self.kind == .etcd, let patch = Self.lastSteps[self.level.previous] else { return nil }
         let needed = "\(self.level.previous).\(patch)"
         let early = members.first { member in
-            guard member.engine != Kind.native.rawValue, EtcdLevel(member.version) == self.level.previous else { return false }
+            guard member.engine != EngineType.native.rawValue, EtcdLevel(member.version) == self.level.previous else {
+                return false
+            }
             let number = member.version.split(separator: ".").dropFirst(2).first?.prefix { $0 != "-" && $0 != "+" }
             return number.flatMap { Int($0) }.map { $0 < patch } ?? false
         }

@@ -1,3 +1,4 @@
+public import Domain
 public import Platform
 
 /// A cluster as its owner wants it, and as it was last seen.
@@ -40,22 +41,17 @@ public struct EtcdClusterSpec: Sendable, Hashable {
 
 /// `spec.engine`: which program members run, etcd or ours.
 public struct Engine: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable, CaseIterable {
-        case native = "Native"
-        case etcd = "Etcd"
-    }
-
     /// Nil when the spec names none. Then a new cluster gets ``standard``, and an existing one keeps its own.
-    public var type: Kind?
+    public var type: EngineType?
     /// The etcd API and disk level to keep: `3.4` to `3.7`, or an exact `3.5.1`. The native engine has 3.5 and 3.6.
     public var version = "3.5"
     /// Where to look for the engine's programs before `PATH`.
     public var binaryDirectory: String?
 
     /// The engine of new clusters whose spec names none.
-    public static let standard = Kind.native
+    public static let standard = EngineType.native
 
-    public var kind: Kind { self.type ?? Self.standard }
+    public var kind: EngineType { self.type ?? Self.standard }
 
     public init() {}
 }
@@ -142,7 +138,7 @@ public struct BackupSpec: Sendable, Hashable {
     public var archive: ArchiveSpec?
     /// How snapshots are proven; nil for not at all.
     public var verification: VerificationSpec?
-    public var retention = RetentionSpec()
+    public var retention = Retention()
 
     public init() {}
 }
@@ -172,21 +168,6 @@ public struct DirectoryStoreSpec: Sendable, Hashable {
     public init(path: String) {
         self.path = path
     }
-}
-
-/// Which snapshots to keep. A snapshot is kept when any rule keeps it; the last good one always is.
-public struct RetentionSpec: Sendable, Hashable {
-    public var keepLast = 10
-    /// Keeps the newest of each hour, for this many hours that have one.
-    public var hourly = 0
-    /// Keeps the newest of each day, for this many days that have one.
-    public var daily = 0
-    /// The same of ISO weeks, months and years, in UTC.
-    public var weekly = 0
-    public var monthly = 0
-    public var yearly = 0
-
-    public init() {}
 }
 
 /// `spec.maintenance`: compaction and defragmentation.
@@ -251,11 +232,11 @@ public struct BootstrapSpec: Sendable, Hashable {
 public struct RestoreSource: Sendable, Hashable {
     /// A URI (`file:///…`, `s3://…`) or a path; the best snapshot of the cluster's backup store for the target when nil.
     public var from: String?
-    public var target: TargetSpec
+    public var target: RestoreTarget
     /// Whether to bring back what the last restore moved aside. It stands in an ``EtcdRestore`` alone, without the others.
     public var isUndo = false
 
-    public init(from: String? = nil, target: TargetSpec = .latest) {
+    public init(from: String? = nil, target: RestoreTarget = .latest) {
         self.from = from
         self.target = target
     }
@@ -265,29 +246,6 @@ public struct RestoreSource: Sendable, Hashable {
         var source = RestoreSource()
         source.isUndo = true
         return source
-    }
-}
-
-/// Which moment a restore brings back.
-public enum TargetSpec: Sendable, Hashable {
-    /// The whole snapshot; of a cluster that lost its quorum, all that is left.
-    case latest
-    /// Everything before the first transaction after this revision.
-    case revision(Int64)
-    /// The last transaction that is proven to be no later than this time.
-    case time(Timestamp)
-    /// Everything before the transaction that deleted this key last. Bytes that are not printable ASCII stand as `\xNN`.
-    case beforeDelete(String)
-}
-
-extension TargetSpec: CustomStringConvertible {
-    public var description: String {
-        switch self {
-        case .latest: "latest"
-        case .revision(let revision): "revision \(revision)"
-        case .time(let time): "time \(time.rfc3339)"
-        case .beforeDelete(let key): "before the last deletion of \(key)"
-        }
     }
 }
 

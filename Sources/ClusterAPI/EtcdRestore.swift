@@ -1,3 +1,4 @@
+public import Domain
 public import Platform
 
 /// One restore of a cluster from a backup.
@@ -82,7 +83,7 @@ public struct RestoreBasis: Sendable, Hashable {
 public struct RestoreResult: Sendable, Hashable {
     /// The snapshot that it begins with; nil where only the members' surviving data is restored.
     public var artifact: SnapshotArtifact?
-    public var target: TargetSpec = .latest
+    public var target: RestoreTarget = .latest
     /// What the target means, in words; empty for the latest.
     public var resolved = ""
     /// The revision that is brought back; 0 until it is known.

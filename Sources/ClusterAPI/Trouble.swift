@@ -1,3 +1,4 @@
+internal import Domain
 public import Platform
 
 /// Something about a cluster that a person should act on. `get ec`, `describe`, the API's table and the dashboard take it from

@@ -1,9 +1,11 @@
+public import Domain
+
 /// Which keys are to come back into a running cluster: those that were there at a moment and are missing now.
 public struct UndeleteOrder: Sendable, Hashable {
     /// All keys that begin so; bytes that are not printable ASCII stand as `\xNN`. Empty for all keys.
     public var prefix: String
     /// The latest means a snapshot alone: the newest, or the one that is named.
-    public var target: TargetSpec
+    public var target: RestoreTarget
     /// A snapshot's path or URI.
     public var from: String?
     /// Whether keys whose lease has ended come back too, without a lease.
@@ -15,7 +17,7 @@ public struct UndeleteOrder: Sendable, Hashable {
     /// The list that was approved; nil to write whatever there is.
     public var list: String?
 
-    public init(prefix: String, target: TargetSpec = .latest, from: String? = nil) {
+    public init(prefix: String, target: RestoreTarget = .latest, from: String? = nil) {
         self.prefix = prefix
         self.target = target
         self.from = from

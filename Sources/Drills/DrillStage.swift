@@ -1,4 +1,5 @@
 public import ClusterAPI
+internal import Domain
 public import EtcdAPI
 public import Platform
 
@@ -12,7 +13,7 @@ public protocol DrillStage: Sendable {
     func change(_ change: @escaping @Sendable (inout EtcdClusterSpec) -> Void) async throws
     /// Restores the cluster, as an operator would who approves it at once. Returns when the restore has ended.
     /// - Throws: When it failed.
-    func restore(to target: TargetSpec) async throws
+    func restore(to target: RestoreTarget) async throws
     /// Sends a signal to a member's process. Does nothing where the process is gone.
     func signal(_ signal: MemberSignal, to member: MemberStatus) async throws
     /// Takes away the data directory of a member that does not run.

@@ -1,5 +1,6 @@
 public import Backups
 public import ClusterAPI
+public import Domain
 public import Platform
 public import Runtimes
 
@@ -192,7 +193,7 @@ public struct RestoreOptions: Sendable, Hashable {
     /// The highest revision that was seen of the cluster before; 0 for none.
     public var lastSeen: Int64 = 0
     /// The moment that is restored. Any but the latest needs the archive of the snapshot's cluster.
-    public var target = TargetSpec.latest
+    public var target = RestoreTarget.latest
     /// Members' places that a restore moved aside, which are all that is brought back; else empty.
     public var aside: [String] = []
     /// The lost cluster whose surviving data is restored as well; nil restores the snapshot alone.

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 
 /// What an archive holds of a cluster's log, without a gap.
@@ -66,7 +67,7 @@ enum BackupAccount {
             report.snapshots = snapshots.map(BackupRow.init)
             return
         }
-        let retention = Retention(spec.retention)
+        let retention = spec.retention
         let verdicts = retention.verdicts(on: snapshots)
         let runs = draft.snapshotRuns
         report.nextRun = runs?.next

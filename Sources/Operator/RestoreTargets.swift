@@ -1,11 +1,12 @@
 public import ClusterAPI
+public import Domain
 internal import Platform
 
 /// The moment that a restore asks for, and the data to reach it from.
 public struct TargetQuestion: Sendable, Hashable {
     /// The restore that asks; empty for a cluster that is to be made.
     public var asker: String
-    public var target: TargetSpec
+    public var target: RestoreTarget
     /// The snapshots to choose among, by URI.
     public var snapshots: [String]
     /// The cluster that they are of, hexadecimal: its archived log is read with them.
@@ -18,7 +19,7 @@ public struct TargetQuestion: Sendable, Hashable {
     public var aside: [String] = []
 
     public init(
-        asker: String, target: TargetSpec, snapshots: [String], clusterID: String, logs: [String] = [], from: String? = nil
+        asker: String, target: RestoreTarget, snapshots: [String], clusterID: String, logs: [String] = [], from: String? = nil
     ) {
         self.asker = asker
         self.target = target

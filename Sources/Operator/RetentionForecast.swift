@@ -1,14 +1,7 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Platform
-
-extension Retention {
-    init(_ spec: RetentionSpec) {
-        self.init(
-            keepLast: spec.keepLast, hourly: spec.hourly, daily: spec.daily, weekly: spec.weekly, monthly: spec.monthly,
-            yearly: spec.yearly)
-    }
-}
 
 /// Finds when the retention rules let go of snapshots, if from now on each is taken at its time and none besides.
 struct RetentionForecast {

@@ -6,6 +6,17 @@ extension Timestamp: CustomStringConvertible {
             + "T\(pad(date.hour, 2)):\(pad(date.minute, 2)):\(pad(date.second, 2))Z"
     }
 
+    /// RFC 3339 in UTC with the fraction of the second, if there is one, in as few digits as hold it.
+    public var rfc3339: String {
+        let remainder = self.nanoseconds % 1_000_000_000
+        let nanoseconds = remainder < 0 ? remainder + 1_000_000_000 : remainder
+        guard nanoseconds != 0 else { return self.description }
+        let digits = String(nanoseconds)
+        var fraction = String(repeating: "0", count: 9 - digits.count) + digits
+        while fraction.hasSuffix("0") { fraction.removeLast() }
+        return "\(self.description.dropLast()).\(fraction)Z"
+    }
+
     /// Reads RFC 3339: `2026-11-22T23:02:56Z`, with an optional fraction and either `Z` or an offset such as `+01:00`.
     /// Returns nil for anything else.
     public init?(rfc3339 text: some StringProtocol) {

@@ -1,3 +1,5 @@
+internal import Domain
+
 /// The command line that a member runs with. But for the last, all of these flags are in etcd 3.4 to 3.7 alike, and
 /// `quorate member` takes them too. etcd 3.7 starts with no flag that begins with `--experimental-`.
 ///

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 
 /// The program that a member would be started with now, next to the one that it runs.

@@ -1,3 +1,4 @@
+internal import Domain
 internal import FoundationEssentials
 internal import Platform
 
@@ -19,7 +20,7 @@ struct MemberRecord: Codable, Hashable, Sendable {
     var stopped = false
     /// The origin of restored data, and the report of that restore.
     var origin: DataOrigin?
-    var originReport: String?
+    var originReport: RestoredData?
     /// How it was last started, or is to be started first.
     var security: MemberSecurity?
     var certificates: MemberCertificates.Mark?

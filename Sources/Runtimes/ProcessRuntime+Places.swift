@@ -1,3 +1,4 @@
+public import Domain
 internal import Platform
 
 extension ProcessRuntime {
@@ -199,7 +200,7 @@ extension ProcessRuntime {
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with written: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with written: String, report: RestoredData
     ) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {

@@ -1,4 +1,5 @@
 internal import CPlatform
+internal import Domain
 internal import Glibc
 internal import Platform
 

@@ -1,3 +1,4 @@
+public import Domain
 public import Platform
 
 /// What can be seen of members, wherever they run. It reads the machine each time, so what it reports is true after any crash
@@ -101,7 +102,7 @@ public protocol Runtime: RuntimeReader {
     /// whole, and is gone from where it was.
     /// - Parameter report: Is kept with the member; see ``MemberProcess/origin``.
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError)
 
     /// Makes a process that ``RuntimeReader/found(for:)`` told of a member of this cluster. It runs on, with its data where it
@@ -195,14 +196,6 @@ public struct ClusterPlace: Sendable, Hashable, Codable {
     }
 }
 
-/// What kind of program runs a member.
-public enum EngineType: String, Sendable, Hashable, Codable, CaseIterable {
-    /// etcd's own.
-    case etcd = "Etcd"
-    /// `quorate member`.
-    case native = "Native"
-}
-
 /// Which programs run the members.
 public struct EngineChoice: Sendable, Hashable, Codable {
     public var type: EngineType
@@ -265,7 +258,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     /// What it would be started with now; nil when it does not run, or that is not known, as from agents of earlier versions.
     public var installed: InstalledProgram?
     /// The report of the restore that made its data; see ``Runtime/fill(_:of:from:with:report:)``.
-    public var origin: String?
+    public var origin: RestoredData?
     /// How it was last started, or is to be started first; nil for clear text.
     public var security: MemberSecurity?
     /// What the controller issued to it.
@@ -284,7 +277,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
 
     public init(
         place: MemberPlace, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String? = nil,
-        tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: String? = nil, security: MemberSecurity? = nil,
+        tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil,
         certificates: MemberCertificates.Mark? = nil
     ) {
         self.place = place

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 
 /// What a member keeps of the time before it was taken over: where its data is, where clients and members reach it, and the

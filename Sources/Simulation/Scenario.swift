@@ -1,4 +1,5 @@
 public import ClusterAPI
+internal import Domain
 internal import Operator
 internal import Platform
 internal import Reconcile
@@ -23,7 +24,7 @@ public struct Scenario: Sendable, CustomStringConvertible {
         case loseQuorum
         case loseEverything
         /// Has the members run another engine.
-        case engine(Engine.Kind)
+        case engine(EngineType)
         /// Has the members keep another release of etcd.
         case release(String)
         /// A person orders to restart all members.
@@ -32,7 +33,7 @@ public struct Scenario: Sendable, CustomStringConvertible {
         /// The members' databases reach their quota.
         case fill
         case snapshot(String)
-        case restore(TargetSpec = .latest)
+        case restore(RestoreTarget = .latest)
         case delete
     }
 
@@ -261,7 +262,7 @@ extension Scenario {
         }
     }
 
-    private func restore(_ target: TargetSpec, _ runner: inout Runner) async -> Bool {
+    private func restore(_ target: RestoreTarget, _ runner: inout Runner) async -> Bool {
         var restore = EtcdRestore(metadata: ObjectMeta(name: "back"), spec: EtcdRestoreSpec(clusterRef: Self.cluster))
         restore.spec.source.target = target
         restore.spec.approved = true
@@ -291,7 +292,7 @@ extension Scenario {
         return status.observedGeneration == cluster.metadata.generation && status.phase == .running && status.operation == nil
             && status.readyReplicas == cluster.spec.replicas && standing.nodes.count == cluster.spec.replicas
             && standing.nodes.allSatisfy { node in
-                node.isRunning && !node.isHung && node.engine.rawValue == cluster.spec.engine.kind.rawValue
+                node.isRunning && !node.isHung && node.engine == cluster.spec.engine.kind
             }
     }
 

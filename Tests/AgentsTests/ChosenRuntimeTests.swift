@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import Runtimes
 internal import Testing
@@ -110,6 +111,6 @@ private struct NamedRuntime: Runtime {
         _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? { DataWish(place: self.place, directory: self.name) }
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {}
 }

@@ -1,10 +1,11 @@
+import Domain
 import Testing
 
 @testable import ClusterAPI
 
 @Suite("Which releases of etcd follow on which")
 struct EngineLevelTests {
-    private static func members(_ versions: [String], _ kind: Engine.Kind = .etcd) -> [MemberStatus] {
+    private static func members(_ versions: [String], _ kind: EngineType = .etcd) -> [MemberStatus] {
         versions.enumerated().map { index, version in
             var member = MemberStatus(name: "orders-\(index + 1)")
             (member.version, member.engine) = (version, kind.rawValue)
@@ -12,7 +13,7 @@ struct EngineLevelTests {
         }
     }
 
-    private static func engine(_ kind: Engine.Kind, _ version: String) -> Engine {
+    private static func engine(_ kind: EngineType, _ version: String) -> Engine {
         var engine = Engine()
         (engine.type, engine.version) = (kind, version)
         return engine
@@ -30,12 +31,12 @@ struct EngineLevelTests {
     @Test(
         "One minor release at a time, up and down",
         arguments: [
-            (["3.5.21"], Engine.Kind.native, "3.6"), (["3.6.14"], .native, "3.5"), (["3.5.26"], .etcd, "3.6"),
+            (["3.5.21"], EngineType.native, "3.6"), (["3.6.14"], .native, "3.5"), (["3.5.26"], .etcd, "3.6"),
             (["3.6.11"], .etcd, "3.7"), (["3.7.1"], .etcd, "3.6"), (["3.4.23"], .etcd, "3.5"),
             (["3.5.21", "3.6.14"], .native, "3.5"), (["3.5.21", "3.6.14"], .native, "3.6"), (["", ""], .etcd, "3.7"),
             ([], .etcd, "3.4"), (["", "3.5.1"], .native, "3.6"),
-        ] as [([String], Engine.Kind, String)])
-    func allowed(_ versions: [String], _ kind: Engine.Kind, _ wanted: String) {
+        ] as [([String], EngineType, String)])
+    func allowed(_ versions: [String], _ kind: EngineType, _ wanted: String) {
         #expect(Self.engine(kind, wanted).refusal(of: Self.members(versions)) == nil)
     }
 

@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import Platform
 
 /// Makes values of every type with every field set now and then, all of it out of a seed.
@@ -61,7 +62,7 @@ struct Maker {
             ]))
     }
 
-    private mutating func target() -> TargetSpec {
+    private mutating func target() -> RestoreTarget {
         self.pick([
             .latest, .revision(1), .revision(.max), .time(self.time()), .beforeDelete("/a/b"), .beforeDelete("日本 \\xff"),
         ])

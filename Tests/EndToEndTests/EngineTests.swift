@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import TestSupport
 internal import Testing
 
@@ -55,7 +56,7 @@ extension EndToEnd {
             (spec.engine, spec.release) = (engine, release)
             try stage.write(spec)
             var fewest = 3
-            let kind = engine == .native ? Engine.Kind.native : .etcd
+            let kind = engine == .native ? EngineType.native : .etcd
             let moved = try await stage.awaits("every member runs \(release ?? "\(engine)")") { cluster in
                 fewest = min(fewest, cluster.status.members.count { $0.state == .ready })
                 return cluster.isSettled(3) && cluster.spec.engine.kind == kind

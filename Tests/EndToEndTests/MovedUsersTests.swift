@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
@@ -26,7 +27,7 @@ extension EndToEnd {
                     for engine in [StageEngine.native, .etcd35] {
                         spec.engine = engine
                         try stage.write(spec)
-                        let kind = engine == .native ? Engine.Kind.native : .etcd
+                        let kind = engine == .native ? EngineType.native : .etcd
                         try await stage.awaits("every member runs \(engine)") { cluster in
                             cluster.isSettled(3) && cluster.status.members.allSatisfy { $0.engine == kind.rawValue }
                         }

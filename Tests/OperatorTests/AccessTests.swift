@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import EtcdAPI
 import EtcdWire
 import Platform
@@ -227,6 +228,6 @@ struct OneMember: Runtime {
         _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? { throw Self.refusal }
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) { throw Self.refusal }
 }

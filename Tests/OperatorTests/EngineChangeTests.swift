@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import EtcdWire
 import Platform
 import Runtimes
@@ -9,7 +10,7 @@ import Testing
 @Suite("Another engine")
 struct EngineChangeTests {
     /// A settled cluster on an engine.
-    private static func play(_ kind: Engine.Kind, _ version: String = "3.5") -> Play {
+    private static func play(_ kind: EngineType, _ version: String = "3.5") -> Play {
         var play = Play(replicas: 3) { spec in
             (spec.engine.type, spec.engine.version) = (kind, version)
         }
@@ -21,17 +22,17 @@ struct EngineChangeTests {
     private static func isMoved(_ play: Play) -> Bool {
         let engine = play.cluster.spec.engine
         return play.isSettled
-            && play.model.nodes.allSatisfy { $0.engine.rawValue == engine.kind.rawValue && engine.isRelease($0.release) }
+            && play.model.nodes.allSatisfy { $0.engine == engine.kind && engine.isRelease($0.release) }
     }
 
     @Test(
         "Members are moved one by one, the leader last; plan tells it, and nothing else is done",
         arguments: [
-            (Engine.Kind.etcd, "3.5", Engine.Kind.native, "3.5"), (.native, "3.5", .etcd, "3.5.1"),
+            (EngineType.etcd, "3.5", EngineType.native, "3.5"), (.native, "3.5", .etcd, "3.5.1"),
             (.etcd, "3.4", .etcd, "3.5"),
             (.etcd, "3.4", .native, "3.5"),
         ])
-    func moved(_ from: Engine.Kind, _ old: String, _ to: Engine.Kind, _ new: String) {
+    func moved(_ from: EngineType, _ old: String, _ to: EngineType, _ new: String) {
         var play = Self.play(from, old)
         let leader = play.status.leader ?? ""
         let ids = play.voters.map(\.id)
@@ -56,8 +57,8 @@ struct EngineChangeTests {
 
     @Test(
         "A release of etcd that may lose entries is told of, once, and the cluster is well",
-        arguments: [(Engine.Kind.etcd, "3.5.1", true), (.etcd, "3.5.3", false), (.etcd, "3.4", false), (.native, "3.5", false)])
-    func advised(_ kind: Engine.Kind, _ version: String, _ isAdvised: Bool) {
+        arguments: [(EngineType.etcd, "3.5.1", true), (.etcd, "3.5.3", false), (.etcd, "3.4", false), (.native, "3.5", false)])
+    func advised(_ kind: EngineType, _ version: String, _ isAdvised: Bool) {
         var play = Self.play(kind, version)
         for _ in 0..<10 { play.step() }
         let condition = play.status.conditions.first { $0.type == "UpdateAdvised" }
@@ -92,8 +93,8 @@ struct EngineChangeTests {
         #expect(isMoved)
     }
 
-    @Test("From 3.5 no member goes back to 3.4, whether it runs or not", arguments: [Engine.Kind.etcd, .native])
-    func downgrade(_ kind: Engine.Kind) throws {
+    @Test("From 3.5 no member goes back to 3.4, whether it runs or not", arguments: [EngineType.etcd, .native])
+    func downgrade(_ kind: EngineType) throws {
         var play = Self.play(kind)
         (play.cluster.spec.engine.type, play.cluster.spec.engine.version) = (.etcd, "3.4")
         for _ in 0..<20 { play.step() }
@@ -106,7 +107,7 @@ struct EngineChangeTests {
         play.model.change("orders-2") { $0.pid = nil }
         #expect(play.run { $0.model[memberNamed: "orders-2"]?.pid != nil })
         guard case .start(let starts)? = play.actions.last else { Issue.record("\(play.actions)"); return }
-        #expect(starts.map(\.engine.version) == ["3.5"] && starts[0].engine.type.rawValue == kind.rawValue)
+        #expect(starts.map(\.engine.version) == ["3.5"] && starts[0].engine.type == kind)
         // Where that is not known it stays down.
         play.model.change("orders-2") { ($0.pid, $0.lastEngine) = (nil, nil) }
         for _ in 0..<20 { play.step() }
@@ -166,7 +167,7 @@ struct EngineChangeTests {
 
     @Test("An engine that is left out is kept, and of a new cluster the standard one")
     func leftOut() {
-        func completed(_ type: Engine.Kind?, _ version: String, from existing: Engine.Kind?) -> Engine.Kind? {
+        func completed(_ type: EngineType?, _ version: String, from existing: EngineType?) -> EngineType? {
             var engine = Engine()
             (engine.type, engine.version) = (type, version)
             engine.complete(
@@ -178,7 +179,7 @@ struct EngineChangeTests {
             return engine.type
         }
         #expect(completed(nil, "3.5", from: nil) == Engine.standard)
-        for kind in Engine.Kind.allCases {
+        for kind in EngineType.allCases {
             #expect(completed(nil, "3.5", from: kind) == kind)
             #expect(completed(.native, "3.5", from: kind) == .native)
             #expect(completed(.etcd, "3.5", from: kind) == .etcd)

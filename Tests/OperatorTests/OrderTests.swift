@@ -1,5 +1,6 @@
 import Backups
 import ClusterAPI
+import Domain
 import EtcdWire
 import Platform
 import Runtimes
@@ -37,7 +38,7 @@ struct OrderTests {
     }
 
     private static func restore(
-        _ name: String = "r", given time: Timestamp, _ target: TargetSpec = .latest, isApproved: Bool = true
+        _ name: String = "r", given time: Timestamp, _ target: RestoreTarget = .latest, isApproved: Bool = true
     ) -> EtcdRestore {
         var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.metadata.creationTimestamp = time

@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import EtcdWire
 import Platform
 import Runtimes
@@ -9,7 +10,7 @@ import Testing
 @Suite("From one release of etcd to the next, and back")
 struct ReleaseTests {
     /// A settled cluster on an engine.
-    private static func play(_ kind: Engine.Kind, _ version: String) -> Play {
+    private static func play(_ kind: EngineType, _ version: String) -> Play {
         var play = Play(replicas: 3) { spec in
             (spec.engine.type, spec.engine.version) = (kind, version)
         }
@@ -22,7 +23,7 @@ struct ReleaseTests {
     private static func isMoved(_ play: Play) -> Bool {
         let engine = play.cluster.spec.engine
         return play.isSettled
-            && play.model.nodes.allSatisfy { $0.engine.rawValue == engine.kind.rawValue && engine.isRelease($0.release) }
+            && play.model.nodes.allSatisfy { $0.engine == engine.kind && engine.isRelease($0.release) }
     }
 
     private static func versions(_ play: Play) -> [EtcdLevel?] {
@@ -34,10 +35,10 @@ struct ReleaseTests {
     @Test(
         "A later release is reached by restarts alone, the leader last",
         arguments: [
-            (Engine.Kind.native, "3.5", Engine.Kind.native, "3.6"), (.etcd, "3.5.26", .etcd, "3.6"),
+            (EngineType.native, "3.5", EngineType.native, "3.6"), (.etcd, "3.5.26", .etcd, "3.6"),
             (.native, "3.5", .etcd, "3.6"), (.etcd, "3.5.1", .native, "3.6"),
         ])
-    func up(_ from: Engine.Kind, _ old: String, _ to: Engine.Kind, _ new: String) {
+    func up(_ from: EngineType, _ old: String, _ to: EngineType, _ new: String) {
         var play = Self.play(from, old)
         (play.cluster.spec.engine.type, play.cluster.spec.engine.version) = (to, new)
         let plan = Planner.plan(play.input)
@@ -49,8 +50,8 @@ struct ReleaseTests {
         #expect(Self.versions(play) == Array(repeating: EtcdLevel(new), count: 4))
     }
 
-    @Test("Before 3.7 each member begins its log anew, whichever engine it has", arguments: [Engine.Kind.native, .etcd])
-    func toLast(_ kind: Engine.Kind) {
+    @Test("Before 3.7 each member begins its log anew, whichever engine it has", arguments: [EngineType.native, .etcd])
+    func toLast(_ kind: EngineType) {
         var play = Self.play(kind, kind == .etcd ? "3.5.30" : "3.5")
         (play.cluster.spec.engine.type, play.cluster.spec.engine.version) = (kind, kind == .etcd ? "3.6.11" : "3.6")
         let isBetween = play.run(until: Self.isMoved)
@@ -109,10 +110,10 @@ struct ReleaseTests {
     @Test(
         "An earlier release is reached once the cluster has gone back to it",
         arguments: [
-            (Engine.Kind.native, "3.6", Engine.Kind.native, "3.5"), (.etcd, "3.7", .etcd, "3.6"),
+            (EngineType.native, "3.6", EngineType.native, "3.5"), (.etcd, "3.7", .etcd, "3.6"),
             (.etcd, "3.6", .etcd, "3.5.30"), (.native, "3.6", .etcd, "3.5"), (.etcd, "3.7", .native, "3.6"),
         ])
-    func down(_ from: Engine.Kind, _ old: String, _ to: Engine.Kind, _ new: String) throws {
+    func down(_ from: EngineType, _ old: String, _ to: EngineType, _ new: String) throws {
         var play = Self.play(from, old)
         let level = try #require(EtcdLevel(new))
         (play.cluster.spec.engine.type, play.cluster.spec.engine.version) = (to, new)
@@ -184,11 +185,11 @@ struct ReleaseTests {
     @Test(
         "A leap is refused, and changes nothing",
         arguments: [
-            (Engine.Kind.etcd, "3.5.30", "3.7", "UpgradeRefused", "give 3.6 first"),
+            (EngineType.etcd, "3.5.30", "3.7", "UpgradeRefused", "give 3.6 first"),
             (.etcd, "3.7", "3.5", "DowngradeRefused", "give 3.6 first"),
             (.etcd, "3.5.1", "3.6", "UpgradeRefused", "follow on 3.5.26 or later"),
         ])
-    func leap(_ kind: Engine.Kind, _ old: String, _ new: String, _ reason: String, _ words: String) throws {
+    func leap(_ kind: EngineType, _ old: String, _ new: String, _ reason: String, _ words: String) throws {
         var play = Self.play(kind, old)
         play.cluster.spec.engine.version = new
         for _ in 0..<20 { play.step() }

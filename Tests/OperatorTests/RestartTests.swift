@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import EtcdWire
 import Platform
 import Runtimes
@@ -10,7 +11,7 @@ import Testing
 struct RestartTests {
     /// A settled cluster, whose members run what they were started with.
     private static func settled(
-        replicas: Int = 3, _ kind: Engine.Kind = .native, _ version: String = "3.5"
+        replicas: Int = 3, _ kind: EngineType = .native, _ version: String = "3.5"
     ) -> Play {
         var play = Play(replicas: replicas) { spec in (spec.engine.type, spec.engine.version) = (kind, version) }
         #expect(play.run { $0.isSettled })
@@ -36,8 +37,8 @@ struct RestartTests {
 
     @Test(
         "One at a time, the leader last, on every engine; plan tells it; and an order counts once",
-        arguments: [(Engine.Kind.native, "3.5"), (.etcd, "3.5"), (.etcd, "3.4")])
-    func inTurn(_ kind: Engine.Kind, _ version: String) {
+        arguments: [(EngineType.native, "3.5"), (.etcd, "3.5"), (.etcd, "3.4")])
+    func inTurn(_ kind: EngineType, _ version: String) {
         var play = Self.settled(kind, version)
         let leader = play.status.leader ?? ""
         Self.order("1", &play)
@@ -46,7 +47,7 @@ struct RestartTests {
             let decision = play.step()
             guard case .restart(let member, _, _)? = decision.action else { continue }
             #expect(decision.status.leader != member.name && decision.status.readyReplicas == 3)
-            #expect(member.engine.type.rawValue == kind.rawValue && member.engine.version == version)
+            #expect(member.engine.type == kind && member.engine.version == version)
         }
         #expect(play.actionNames == ["Restart", "Restart", "MoveLeader", "Restart"])
         #expect(Set(Self.restarted(play)).count == 3 && Self.restarted(play).last == leader)

@@ -1,5 +1,6 @@
 import Backups
 import ClusterAPI
+import Domain
 import Platform
 import Testing
 
@@ -24,7 +25,7 @@ struct RestoreTargetTests {
         return play
     }
 
-    private static func restore(_ target: TargetSpec, from: String? = nil) -> EtcdRestore {
+    private static func restore(_ target: RestoreTarget, from: String? = nil) -> EtcdRestore {
         var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.spec.source = RestoreSource(from: from, target: target)
         return restore
@@ -203,9 +204,9 @@ struct RestoreTargetTests {
     @Test("A target is read back from an operation's details")
     func details() {
         let time = Timestamp(nanoseconds: 1_795_000_000_123_456_789)
-        for target in [TargetSpec.latest, .revision(9), .time(time), .beforeDelete("a:b \\xff"), .beforeDelete("")] {
-            #expect(TargetSpec(detail: target.detail) == target)
+        for target in [RestoreTarget.latest, .revision(9), .time(time), .beforeDelete("a:b \\xff"), .beforeDelete("")] {
+            #expect(RestoreTarget(detail: target.detail) == target)
         }
-        #expect(TargetSpec(detail: "marker:x") == nil)
+        #expect(RestoreTarget(detail: "marker:x") == nil)
     }
 }

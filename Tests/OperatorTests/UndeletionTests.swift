@@ -1,3 +1,4 @@
+import Domain
 import EtcdWire
 import Platform
 import Testing
@@ -70,7 +71,7 @@ struct UndeletionTests {
         try history.add(.leaseRevoke(LeaseRevokeRequest(id: 6)))
         let now = try history.database()
 
-        let key = RestoreTarget.beforeDelete(Array("/o/3".utf8))
+        let key = RestoreTarget.beforeDelete("/o/3")
         var question = Self.question(key)
         let found = try #require(try Undeletion.fromHistory(question, of: now, disk: history.disk))
         #expect(found.revision == 12 && found.seenRevision == 19)
@@ -138,7 +139,7 @@ struct UndeletionTests {
         try history.add(.compaction(CompactionRequest(revision: 8)))
         try history.put("/o/5")
         let now = try history.database()
-        let question = Self.question(.beforeDelete(Array("/o/2".utf8)))
+        let question = Self.question(.beforeDelete("/o/2"))
         #expect(try Undeletion.fromHistory(question, of: now, disk: history.disk) == nil)
         #expect(try Undeletion.fromHistory(Self.question(.revision(7)), of: now, disk: history.disk) == nil)
 
@@ -154,7 +155,7 @@ struct UndeletionTests {
 
         let never = #expect(throws: RecoveryError.self) {
             try Undeletion.fromBackups(
-                Self.question(.beforeDelete(Array("/o/5".utf8))), of: now, sources: ["/m"], scratch: "/never",
+                Self.question(.beforeDelete("/o/5")), of: now, sources: ["/m"], scratch: "/never",
                 disk: history.disk)
         }
         #expect(never?.code == .unreachable)

@@ -1,5 +1,6 @@
 import Backups
 import ClusterAPI
+import Domain
 import Platform
 import Runtimes
 import Testing
@@ -9,7 +10,7 @@ import Testing
 @Suite("etcd's users, decided")
 struct UsersTests {
     private static func settled(
-        _ kind: Engine.Kind = .native, auth: AuthSpec? = AuthSpec(rootPasswordFile: "/password")
+        _ kind: EngineType = .native, auth: AuthSpec? = AuthSpec(rootPasswordFile: "/password")
     ) -> Play {
         var play = Play(replicas: 3) { ($0.engine.type, $0.auth) = (kind, auth) }
         #expect(play.run { $0.isSettled && (auth == nil || $0.model.agreements[0].users == .butRoot) })
@@ -17,8 +18,8 @@ struct UsersTests {
         return play
     }
 
-    @Test("A new cluster asks for a user before anything else is done to it; plan tells so", arguments: Engine.Kind.allCases)
-    func enabled(_ kind: Engine.Kind) throws {
+    @Test("A new cluster asks for a user before anything else is done to it; plan tells so", arguments: EngineType.allCases)
+    func enabled(_ kind: EngineType) throws {
         var play = Play(replicas: 3) { ($0.engine.type, $0.auth) = (kind, AuthSpec(rootPasswordFile: "/password")) }
         let step = try #require(Planner.plan(play.input).steps.first { $0.action == "EnableAuthentication" })
         #expect(step.why.contains("/password") && step.risk == .none)
@@ -80,8 +81,8 @@ struct UsersTests {
         #expect(play.status.blocked.contains { $0.action == "Enable authentication" })
     }
 
-    @Test("Members move between engines with their users", arguments: Engine.Kind.allCases)
-    func engineChange(_ kind: Engine.Kind) {
+    @Test("Members move between engines with their users", arguments: EngineType.allCases)
+    func engineChange(_ kind: EngineType) {
         for auth in [nil, AuthSpec(rootPasswordFile: "/password")] {
             var play = Self.settled(kind, auth: auth)
             play.model.agreements[0].users = .butRoot
@@ -92,8 +93,8 @@ struct UsersTests {
         }
     }
 
-    @Test("A snapshot with users is restored by either engine, and the preview names them", arguments: Engine.Kind.allCases)
-    func restore(_ kind: Engine.Kind) throws {
+    @Test("A snapshot with users is restored by either engine, and the preview names them", arguments: EngineType.allCases)
+    func restore(_ kind: EngineType) throws {
         for auth in [nil, AuthSpec(rootPasswordFile: "/password")] {
             var play = Self.settled(kind, auth: auth)
             play.model.agreements[0].users = .butRoot

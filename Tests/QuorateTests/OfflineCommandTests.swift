@@ -72,7 +72,7 @@ struct OfflineCommandTests {
         let parsed = try Quorate.parseAsRoot(["restore", "--from", "a", "--data-dir", "c", "--before-delete", #"k\x00"#])
         let restore = try #require(parsed as? quorate.Restore)
         let request = try restore.files.request(from: restore.from, to: restore.moment.target)
-        #expect(request.target == .beforeDelete([0x6B, 0]))
+        #expect(request.target == .beforeDelete("k\\x00"))
         #expect(request.bump == .fromEvidence && request.marksCompacted)
         #expect(request.cluster.members.map(\.peerURLs) == [["http://localhost:2380"]])
         let plain = try #require(

@@ -1,4 +1,5 @@
 import Backups
+import Domain
 import EtcdWire
 import Mutations
 import Platform

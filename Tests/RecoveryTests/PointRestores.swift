@@ -1,4 +1,5 @@
 import Backups
+import Domain
 import Glibc
 import Platform
 import Recovery

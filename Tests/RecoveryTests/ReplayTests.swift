@@ -1,5 +1,6 @@
 import Backups
 import Bolt
+import Domain
 import Platform
 import Recovery
 import TestSupport
@@ -117,7 +118,7 @@ struct ReplayTests {
         let copy = "\(member.directory.path)/copy"
         _ = try await Command.run("/bin/sh", ["-c", "cp -r \(member.dataDirectory) \(copy)"])
         for (place, source) in [copy, snapshot].enumerated() {
-            let key = RestoreTarget.beforeDelete(Array("config/7".utf8))
+            let key = RestoreTarget.beforeDelete("config/7")
             let (reborn, report) = try await Reborn.start(version, { $0.target = key }, from: [source])
             #expect(report.revision == deleted - 1, "source \(place)")
             let found = try Gateway(reborn).all()
@@ -127,7 +128,7 @@ struct ReplayTests {
             #expect(left["granted-ttl"]?.int == 5000)
         }
         let never = #expect(throws: RecoveryError.self) {
-            try Self.restore([snapshot], to: copy + "-never", .beforeDelete(Array("config/1".utf8)))
+            try Self.restore([snapshot], to: copy + "-never", .beforeDelete("config/1"))
         }
         #expect(never?.code == .unreachable)
 

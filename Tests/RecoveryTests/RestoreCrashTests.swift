@@ -1,3 +1,4 @@
+import Domain
 import EtcdWire
 import Mutations
 import Platform
@@ -106,16 +107,16 @@ import Testing
     }
 
     /// A target is tried out: it tells what a run would come to, and nothing is left of it.
-    @Test(arguments: [RestoreTarget.latest, .revision(12), .beforeDelete([]), .time(Timestamp(seconds: 1 << 32))])
+    @Test(arguments: [RestoreTarget.latest, .revision(12), .beforeDelete(""), .time(Timestamp(seconds: 1 << 32))])
     func aTargetIsTriedOut(_ target: RestoreTarget) throws {
         let made = try Fabricated(seed: 3, steps: 60, applied: 20)
         var target = target
         // Of some keys the deletion is compacted by the end.
         let key = try #require(
             (0..<12).map { "k\($0)" }.first {
-                (try? Restore.resolve(Self.request(made, .beforeDelete(Array($0.utf8))), disk: made.disk)) != nil
+                (try? Restore.resolve(Self.request(made, .beforeDelete($0)), disk: made.disk)) != nil
             })
-        if target == .beforeDelete([]) { target = .beforeDelete(Array(key.utf8)) }
+        if target == .beforeDelete("") { target = .beforeDelete(key) }
         let before = try made.disk.list("/")
         let resolved = try Restore.resolve(Self.request(made, target), disk: made.disk)
         #expect(try made.disk.list("/") == before, "\(target)")
@@ -126,7 +127,7 @@ import Testing
         if case .beforeDelete = target {
             #expect(resolved.meaning == "\(key) was deleted last by revision \(resolved.revision + 1)")
         }
-        let unreachable = Self.request(made, .beforeDelete([0xFF]))
+        let unreachable = Self.request(made, .beforeDelete("\\xff"))
         #expect(throws: RecoveryError.self) {
             var request = unreachable
             request.dataDirectory = "/other"

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Glibc
 internal import Platform
 internal import Synchronization
@@ -216,7 +217,7 @@ extension ProcessRuntime {
     /// Gives a member data as a restore does: asks where it is to be, has it written, and has it put in place.
     func fill(
         _ member: String, of cluster: ClusterPlace, from origin: DataOrigin,
-        write: (_ place: MemberPlace, _ path: String) async throws -> String
+        write: (_ place: MemberPlace, _ path: String) async throws -> RestoredData
     ) async throws {
         guard let wish = try await self.needsData(member, of: cluster, from: origin) else { return }
         let report = try await write(wish.place, wish.directory)

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import Testing
 
@@ -22,7 +23,7 @@ struct RestoreTests {
             let saved = try await runtime.etcdctl(engine, [old], ["snapshot", "save", snapshot])
             try #require(saved.ending == .exited(0), "\(saved.output)")
             let origin = DataOrigin(source: snapshot, token: "restored")
-            let write: @Sendable (MemberPlace, String) async throws -> String = { place, path in
+            let write: @Sendable (MemberPlace, String) async throws -> RestoredData = { place, path in
                 let restored = try await runtime.etcdctl(
                     engine, [old],
                     [
@@ -31,7 +32,7 @@ struct RestoreTests {
                         "--initial-cluster-token", origin.token,
                     ])
                 try #require(restored.ending == .exited(0), "\(restored.output)")
-                return "from a snapshot"
+                return report
             }
 
             await fails(.refused) { try await runtime.fill("a", of: cluster, from: origin, write: write) }
@@ -48,7 +49,7 @@ struct RestoreTests {
             let restored = try await machine.runtime().members(of: cluster)
             #expect(
                 restored == [
-                    MemberProcess(place: place, pid: nil, startedAt: nil, data: .present, origin: "from a snapshot")
+                    MemberProcess(place: place, pid: nil, startedAt: nil, data: .present, origin: report)
                 ])
             #expect(try machine.disk.list(cluster.dataDirectory + "/b") == ["data", "lock", "place.json"])
 
@@ -66,7 +67,7 @@ struct RestoreTests {
             let runtime = machine.runtime()
             let cluster = machine.cluster("orders", TestEngine.allCases[0].choice)
             let origin = DataOrigin(source: "x", token: "t")
-            await fails(.refused) { try await runtime.fill("b", of: cluster, from: origin) { _, _ in "" } }
+            await fails(.refused) { try await runtime.fill("b", of: cluster, from: origin) { _, _ in report } }
             _ = try await runtime.provision("b", of: cluster)
             await #expect(throws: Interrupted.self) {
                 try await runtime.fill("b", of: cluster, from: origin) { _, path in
@@ -78,13 +79,15 @@ struct RestoreTests {
             try await runtime.fill("b", of: cluster, from: origin) { _, path in
                 try machine.write("log", to: path + "/member/wal/0000000000000000-0000000000000000.wal")
                 try machine.write("database", to: path + "/member/snap/db")
-                return "whole"
+                return report
             }
             let filled = try await runtime.members(of: cluster)[0]
-            #expect(filled.data == .present && filled.origin == "whole")
+            #expect(filled.data == .present && filled.origin == report)
         }
     }
 }
+
+private let report = RestoredData(revision: 21, startRevision: 1021, sources: ["from a snapshot"])
 
 private func optionsAfterRestore(_ place: MemberPlace) -> StartOptions {
     options([place], state: .existing, token: "restored")

@@ -4,13 +4,14 @@ enum House {
     static let floors: [String: Int] = [
         "CPlatform": 0, "CLibYAML": 0, "CSQLite": 0, "CPages": 0,
         "Platform": 1, "YAML": 1, "EtcdWire": 1, "Digests": 1, "Pages": 1,
-        "Bolt": 2, "WriteAheadLog": 2, "Raft": 2, "Certificates": 2, "EtcdAPI": 2, "ClusterAPI": 2, "Backups": 2,
-        "Runtimes": 2, "Histories": 2, "KineTable": 2,
-        "HTTPServer": 3, "EtcdClient": 3, "ObjectStorage": 3, "Store": 3, "Reconcile": 3, "Drills": 3, "Kubernetes": 3,
-        "EmbeddedStore": 4, "Recovery": 4, "MemberCore": 4, "Gateway": 4,
-        "Member": 5, "Operator": 5,
-        "Console": 6, "Agents": 6, "Simulation": 6, "Monitoring": 6,
-        "quorate": 7,
+        "Domain": 2,
+        "Bolt": 3, "WriteAheadLog": 3, "Raft": 3, "Certificates": 3, "EtcdAPI": 3, "ClusterAPI": 3, "Backups": 3,
+        "Runtimes": 3, "Histories": 3, "KineTable": 3,
+        "HTTPServer": 4, "EtcdClient": 4, "ObjectStorage": 4, "Store": 4, "Reconcile": 4, "Drills": 4, "Kubernetes": 4,
+        "EmbeddedStore": 5, "Recovery": 5, "MemberCore": 5, "Gateway": 5,
+        "Member": 6, "Operator": 6,
+        "Console": 7, "Agents": 7, "Simulation": 7, "Monitoring": 7,
+        "quorate": 8,
     ]
 
     /// Rooms below that a room still never imports: the controller sees a cluster through etcd's API and its disk
@@ -26,7 +27,7 @@ enum House {
     static let noFoundation: Set<String> = [
         "Platform", "YAML", "EtcdWire", "Digests", "EtcdAPI", "Bolt", "WriteAheadLog", "Raft", "HTTPServer", "ClusterAPI",
         "ObjectStorage", "Store", "Reconcile", "EmbeddedStore", "Histories", "Drills", "Kubernetes", "Pages",
-        "Gateway", "KineTable", "Monitoring",
+        "Gateway", "KineTable", "Monitoring", "Domain",
     ]
 
     /// Modules that come with the toolchain.

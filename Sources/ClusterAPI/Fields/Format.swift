@@ -184,16 +184,3 @@ extension Format where Value == Timestamp {
         }
     }
 }
-
-extension Timestamp {
-    /// RFC 3339 in UTC with the fraction of the second, if there is one, in as few digits as hold it.
-    public var rfc3339: String {
-        let remainder = self.nanoseconds % 1_000_000_000
-        let nanoseconds = remainder < 0 ? remainder + 1_000_000_000 : remainder
-        guard nanoseconds != 0 else { return self.description }
-        let digits = String(nanoseconds)
-        var fraction = String(repeating: "0", count: 9 - digits.count) + digits
-        while fraction.hasSuffix("0") { fraction.removeLast() }
-        return "\(self.description.dropLast()).\(fraction)Z"
-    }
-}

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import YAML
 
@@ -236,8 +237,8 @@ extension DirectoryStoreSpec: Fielded {
     }
 }
 
-extension RetentionSpec: Fielded {
-    static var blank: RetentionSpec { RetentionSpec() }
+extension Retention: Fielded {
+    static var blank: Retention { Retention() }
 
     mutating func fields(_ list: inout Fields) {
         list.field("keepLast", &self.keepLast, .integer(1...100_000), "How many of the newest snapshots are kept.")
@@ -311,7 +312,7 @@ extension RestoreSource: Fielded {
     }
 }
 
-extension Format where Value == TargetSpec {
+extension Format where Value == RestoreTarget {
     static var target: Format {
         Format<TargetFields>.object.mapped {
             // The rule below was kept, or this would not be asked.
@@ -330,7 +331,7 @@ private struct TargetFields: Fielded {
 
     static var blank: TargetFields { TargetFields(nil) }
 
-    init(_ target: TargetSpec?) {
+    init(_ target: RestoreTarget?) {
         switch target {
         case nil: break
         case .latest: self.latest = true
@@ -340,8 +341,8 @@ private struct TargetFields: Fielded {
         }
     }
 
-    var targets: [TargetSpec] {
-        let latest: TargetSpec? = self.latest == true ? .latest : nil
+    var targets: [RestoreTarget] {
+        let latest: RestoreTarget? = self.latest == true ? .latest : nil
         return [
             latest, self.revision.map { .revision($0) }, self.time.map { .time($0) },
             self.beforeDelete.map { .beforeDelete($0) },

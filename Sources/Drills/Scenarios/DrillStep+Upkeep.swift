@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
@@ -74,7 +75,7 @@ extension DrillStep {
     }
 
     func changeEngine() async throws -> Course {
-        let engine: Engine.Kind = self.cluster.spec.engine.kind == .native ? .etcd : .native
+        let engine: EngineType = self.cluster.spec.engine.kind == .native ? .etcd : .native
         let summary = "The spec goes from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue) members."
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in

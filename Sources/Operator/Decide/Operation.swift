@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 
 /// The one change in flight. The status stores it as an `OperationStatus`, whose names stay as they are: a controller that
@@ -76,7 +77,7 @@ struct Restoration: Hashable {
     var token: String
     /// Nil where what is left of the members is all there is.
     var snapshot: Snapshot?
-    var target = TargetSpec.latest
+    var target = RestoreTarget.latest
     /// The revision that the target was found to mean.
     var revision: Int64
     /// The highest revision that was seen of the old cluster; 0 for none.
@@ -154,7 +155,7 @@ extension Restoration {
         self.snapshot = details["uri"].map { uri in
             Snapshot(uri: uri, sha256: details["sha256"], clusterID: details["snapshotClusterID"] ?? "")
         }
-        self.target = details["target"].flatMap { TargetSpec(detail: $0) } ?? .latest
+        self.target = details["target"].flatMap { RestoreTarget(detail: $0) } ?? .latest
         self.revision = Int64(details["revision"] ?? "") ?? 0
         self.lastSeen = Int64(details["lastSeen"] ?? "") ?? 0
         self.resolved = details["resolved"]
@@ -186,7 +187,7 @@ extension Restoration {
     }
 }
 
-extension TargetSpec {
+extension RestoreTarget {
     var detail: String {
         switch self {
         case .latest: "latest"

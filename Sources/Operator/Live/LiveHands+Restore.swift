@@ -22,20 +22,20 @@ extension LiveHands {
             let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
             let cluster = NewCluster(name: member, members: [only], token: options.token)
             var request = RestoreRequest(
-                from: sources.paths, to: wish.directory, target: options.target.wanted, cluster: cluster)
+                from: sources.paths, to: wish.directory, target: options.target, cluster: cluster)
             request.lastSeen = options.lastSeen
             request.release = DataVersion(places.cluster.engine.version)
-            let restored: RestoreReport
+            let result: RestoreReport
             do {
-                restored = try Restore.run(request, disk: disk, progress: Self.progress(report))
+                result = try Restore.run(request, disk: disk, progress: Self.progress(report))
             } catch {
                 throw sources.archives.cause(of: error)
             }
             // The member's place keeps the report, not a file beside the directory.
             try? disk.remove("\(wish.directory).report.json")
-            var data = RestoredData(restored)
+            var data = result.restored
             data.sources += sources.archives.notes
-            return String(decoding: data.encoded(), as: UTF8.self)
+            return data
         }
         try await self.runtime.fill(member, of: places.cluster, from: origin, with: wish.directory, report: data)
     }
@@ -102,7 +102,7 @@ extension LiveHands {
             let logs =
                 try question.aside.isEmpty
                 ? question.logs.filter { try !isTable && disk.stat($0) != nil } : Self.together(question.aside, disk)
-            let request = RestoreRequest(from: paths + archives.paths + logs, to: scratch, target: question.target.wanted)
+            let request = RestoreRequest(from: paths + archives.paths + logs, to: scratch, target: question.target)
             let found: RestoreReport
             do {
                 found = try Restore.resolve(request, disk: disk, progress: Self.progress(report))
@@ -115,7 +115,7 @@ extension LiveHands {
             var resolved = ResolvedTarget(
                 revision: found.revision, snapshot: base.flatMap { snapshots[$0] },
                 words: "revision \(found.revision)\(found.index > 0 ? ", entry \(found.index)" : "")\(meaning)",
-                timing: found.time?.sentences ?? [], sources: RestoredData.sentences(found) + archives.notes)
+                timing: found.time?.sentences ?? [], sources: found.restored.sources + archives.notes)
             resolved.isAuthEnabled = found.isAuthEnabled
             return resolved
         }
@@ -185,18 +185,6 @@ private struct MemberData {
         while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
         // What was moved aside is a member's whole place: its data is in a directory of its own there.
         self.path = try disk.stat("\(path)/data/member") == nil ? path : "\(path)/data"
-    }
-}
-
-extension TargetSpec {
-    /// The target in Recovery's terms.
-    var wanted: RestoreTarget {
-        switch self {
-        case .latest: .latest
-        case .revision(let revision): .revision(revision)
-        case .time(let time): .time(time)
-        case .beforeDelete(let key): .beforeDelete(KeyText.bytes(key))
-        }
     }
 }
 

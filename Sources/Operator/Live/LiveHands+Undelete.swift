@@ -1,5 +1,6 @@
 internal import Backups
 public import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
@@ -136,7 +137,7 @@ private struct UndeleteWork: Sendable {
 
     private func find(_ source: Source, _ scratch: UndeleteScratch) async throws -> Undeletion {
         var question = Undeletion.Question(
-            KeyRange(prefix: KeyText.bytes(self.order.prefix)), at: self.order.target.wanted)
+            KeyRange(prefix: KeyText.bytes(self.order.prefix)), at: self.order.target)
         question.takesEndedLeases = self.order.takesEndedLeases
         question.deletedUntil = self.order.deletedUntil
         question.source = self.order.from ?? ""

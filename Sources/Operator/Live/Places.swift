@@ -41,7 +41,7 @@ public struct Places: Sendable, Hashable {
             name: name, dataDirectory: Self.absolute(spec.runtime.process.dataDirectory ?? "./data/\(own)", base),
             host: spec.runtime.process.host,
             engine: EngineChoice(
-                type: spec.engine.kind == .native ? .native : .etcd, version: spec.engine.version,
+                type: spec.engine.kind, version: spec.engine.version,
                 binaryDirectory: spec.engine.binaryDirectory.map { Self.absolute($0, base) }))
         self.cluster.namespace = cluster.metadata.namespace
         self.cluster.uid = cluster.metadata.uid

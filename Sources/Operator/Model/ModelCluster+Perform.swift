@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import EtcdWire
 public import Platform
 internal import Runtimes
@@ -400,7 +401,7 @@ extension ModelCluster {
     }
 
     /// The model keeps no keys and no times, so every target but a revision means the newest.
-    private func reach(_ target: TargetSpec, from newest: Int64) -> Int64 {
+    private func reach(_ target: RestoreTarget, from newest: Int64) -> Int64 {
         if case .revision(let revision) = target { return revision }
         return newest
     }

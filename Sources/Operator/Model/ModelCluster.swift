@@ -1,5 +1,6 @@
 public import Backups
 public import ClusterAPI
+public import Domain
 public import EtcdWire
 internal import Platform
 public import Runtimes

@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdWire
 public import Platform
 public import YAML

@@ -1,4 +1,5 @@
 internal import Digests
+public import Domain
 public import Platform
 
 /// The keys of a running cluster that were there at a moment and are missing now. They come back as they were; nothing that is
@@ -80,7 +81,8 @@ public struct Undeletion: Sendable {
                 throw RecoveryError(.unreachable, "", "revision \(wanted) is not reached: the cluster is at \(now.revision)")
             }
             revision = wanted
-        case .beforeDelete(let key):
+        case .beforeDelete(let text):
+            let key = KeyText.bytes(text)
             guard let deleted = try now.keys(in: KeyRange(key: key), progress: progress).deleted[key] else { return nil }
             revision = deleted - 1
             reasons = ["\(KeyText.printable(key)) was deleted last by revision \(deleted)"]

@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdWire
 public import Platform
 internal import WriteAheadLog

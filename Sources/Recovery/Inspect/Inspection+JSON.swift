@@ -1,3 +1,4 @@
+internal import Domain
 public import EtcdWire
 internal import Platform
 internal import WriteAheadLog

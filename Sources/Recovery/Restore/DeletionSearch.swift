@@ -1,4 +1,5 @@
 internal import Bolt
+internal import Domain
 internal import EtcdWire
 internal import Platform
 

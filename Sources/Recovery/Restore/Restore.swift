@@ -1,3 +1,4 @@
+internal import Domain
 public import Platform
 
 /// Makes a data directory that etcd boots from as a new cluster, from a snapshot or from the remains of members.
@@ -61,7 +62,8 @@ public enum Restore {
         try evidence.checkLogs()
         var plan = try RestorePlan(request, evidence)
         try writer.begin()
-        if case .beforeDelete(let key) = request.target {
+        if case .beforeDelete(let text) = request.target {
+            let key = KeyText.bytes(text)
             let search = DeletionSearch(evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
             let deleted = try search.revision(of: key)
             plan.mean("\(KeyText.printable(key)) was deleted last by revision \(deleted)")

@@ -1,3 +1,4 @@
+public import Domain
 public import Platform
 public import YAML
 
@@ -80,7 +81,24 @@ public struct RestoreReport: Sendable, Hashable {
 
     init(target: RestoreTarget, dataDirectory: String) {
         self.target = target
+        // However the key was typed, the report spells it as it spells all keys.
+        if case .beforeDelete(let key) = target { self.target = .beforeDelete(KeyText.printable(KeyText.bytes(key))) }
         self.dataDirectory = dataDirectory
+    }
+
+    /// What a member's place keeps of the report.
+    public var restored: RestoredData {
+        let parts = self.parts.map { part in
+            let entries = part.entries.map { ", entries \($0.lowerBound) to \($0.upperBound)" } ?? ""
+            return "\(part.file)\(entries): \(part.what)"
+        }
+        var unsure: [String] = []
+        if let unconfirmed {
+            let range = "\(unconfirmed.lowerBound) to \(unconfirmed.upperBound)"
+            unsure = ["Entries \(range) are kept, though nothing proves that they were committed."]
+        }
+        return RestoredData(
+            revision: self.revision, startRevision: self.startRevision, sources: parts + unsure + self.losses + self.notes)
     }
 
     /// The report as it is written beside the directory, and printed with `--json`.

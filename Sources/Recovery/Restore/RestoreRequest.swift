@@ -1,4 +1,5 @@
 public import Backups
+public import Domain
 public import Platform
 
 /// What to restore, from which sources, and into which cluster.
@@ -36,29 +37,6 @@ public struct RestoreRequest: Sendable, Hashable {
         self.bump = bump
         self.timeMarks = timeMarks
         self.marksCompacted = marksCompacted ?? (bump != .by(0))
-    }
-}
-
-/// Which moment to bring back.
-public enum RestoreTarget: Sendable, Hashable {
-    /// Everything in the sources, with entries that may not have been committed: a client may have got a response to them.
-    case latest
-    /// Everything before the first transaction after this revision.
-    case revision(Int64)
-    /// The last transaction that is proven to have been at this time or before; never one after.
-    case time(Timestamp)
-    /// Everything before the transaction that deleted this key last.
-    case beforeDelete([UInt8])
-}
-
-extension RestoreTarget: CustomStringConvertible {
-    public var description: String {
-        switch self {
-        case .latest: "latest"
-        case .revision(let revision): "revision \(revision)"
-        case .time(let time): "time \(time)"
-        case .beforeDelete(let key): "before the last deletion of \(KeyText.printable(key))"
-        }
     }
 }
 

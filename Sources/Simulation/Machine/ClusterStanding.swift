@@ -1,3 +1,4 @@
+public import Domain
 internal import EtcdWire
 internal import MemberCore
 internal import Platform

@@ -1,3 +1,4 @@
+internal import Domain
 internal import MemberCore
 internal import Platform
 internal import Runtimes
@@ -185,7 +186,7 @@ extension Machine: Runtime {
     }
 
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) throws(RuntimeError) {
         guard let place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")

@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import MemberCore
@@ -24,7 +25,7 @@ actor Machine {
         /// Whether data was ever seen here.
         var ran = false
         var origin: DataOrigin?
-        var originReport: String?
+        var originReport: RestoredData?
         /// Whether somebody else made it, and looks after it.
         var isForeign = false
     }

@@ -1,4 +1,5 @@
-internal import ArgumentParser
+public import ArgumentParser
+public import Domain
 internal import Certificates
 internal import ClusterAPI
 internal import EtcdAPI
@@ -7,12 +8,6 @@ internal import YAML
 
 /// Where the new members of an adopted cluster run, and what runs them.
 struct AdoptPlaceOptions: ParsableArguments {
-    enum EngineWord: String, ExpressibleByArgument, CaseIterable {
-        case native, etcd
-
-        var kind: Engine.Kind { self == .native ? .native : .etcd }
-    }
-
     @Option(
         name: .long,
         help: ArgumentHelp(
@@ -27,7 +22,7 @@ struct AdoptPlaceOptions: ParsableArguments {
     var machines: String?
 
     @Option(name: .long, help: "native or etcd; by default native, where it has the cluster's release.")
-    var engine: EngineWord?
+    var engine: EngineType?
 
     var place: AdoptionWish.Place? {
         if let address { return .address(address) }
@@ -152,4 +147,14 @@ struct AdoptServerOptions: ParsableArguments {
         options.kubeconfig = kubeconfig
         return options
     }
+}
+
+/// The command line spells engines in lower case.
+extension EngineType: ExpressibleByArgument {
+    public init?(argument: String) {
+        guard let type = Self.allCases.first(where: { $0.rawValue.lowercased() == argument.lowercased() }) else { return nil }
+        self = type
+    }
+
+    public static var allValueStrings: [String] { Self.allCases.map { $0.rawValue.lowercased() } }
 }

@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Runtimes
@@ -18,7 +19,7 @@ struct AdoptionWish: Sendable, Hashable {
     /// Nil where the person did not say, and it does not follow from the old members either.
     var place: Place?
     /// Nil for the one that new clusters have, where it keeps the cluster's release.
-    var engine: Engine.Kind?
+    var engine: EngineType?
     /// Absolute paths, of files that the controller reads.
     var client: CertificateFiles?
     var authority: CertificateFiles?

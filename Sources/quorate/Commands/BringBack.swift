@@ -48,7 +48,7 @@ struct BringBack {
 
     private var order: UndeleteOrder {
         var order = UndeleteOrder(
-            prefix: self.options.prefix ?? "", target: self.moment.spec, from: self.from.map(RestoreSource.uri))
+            prefix: self.options.prefix ?? "", target: self.moment.target, from: self.from.map(RestoreSource.uri))
         order.takesEndedLeases = self.options.endedLeases
         order.deletedUntil = self.options.deletedUntil
         (order.isApproved, order.list) = (self.isApproved, self.options.list)

@@ -71,7 +71,7 @@ struct Restore: ControllerCommand {
                     "\(path) is a file of this machine, which the operator in Kubernetes cannot read. --from takes a URI, "
                         + "such as those that `get es -o wide` lists.")
             }
-            let hasSource = !self.from.isEmpty || self.moment.spec != .latest || self.keys.isGiven
+            let hasSource = !self.from.isEmpty || self.moment.target != .latest || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
             guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
                 throw ValidationError(
@@ -146,7 +146,7 @@ struct Restore: ControllerCommand {
     private var cluster: String { self.name ?? "" }
 
     private var source: RestoreSource {
-        self.takeBack.undo ? .undo : RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.spec)
+        self.takeBack.undo ? .undo : RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
     }
 
     /// What shows a plan of the same. Words such as "2m" mean another moment by now, and stay what was typed.

@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 internal import Recovery
 
@@ -38,21 +39,10 @@ struct RestoreTargetOptions: ParsableArguments {
         if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete is a key.") }
     }
 
-    /// As an ``EtcdRestore`` asks for it.
-    var spec: TargetSpec {
+    var target: RestoreTarget {
         if let toRevision { return .revision(toRevision) }
         if let toTime { return .time(toTime.time) }
         if let beforeDelete { return .beforeDelete(beforeDelete) }
         return .latest
-    }
-
-    /// As files are restored.
-    var target: RestoreTarget {
-        switch self.spec {
-        case .latest: .latest
-        case .revision(let revision): .revision(revision)
-        case .time(let time): .time(time)
-        case .beforeDelete(let key): .beforeDelete(KeyText.bytes(key))
-        }
     }
 }

@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import Drills
 internal import EtcdAPI
 internal import Glibc
@@ -63,7 +64,7 @@ struct ControllerStage: DrillStage {
         try disk.rename("\(path).new", to: path)
     }
 
-    func restore(to target: TargetSpec) async throws {
+    func restore(to target: RestoreTarget) async throws {
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.name))
         restore.spec.source = RestoreSource(target: target)
         restore.spec.approved = true

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Recovery
 
 /// What `diff` prints.

@@ -1,3 +1,4 @@
+import Domain
 import EtcdAPI
 import EtcdWire
 import Operator
@@ -35,7 +36,7 @@ struct FleetRuntime: Runtime {
         _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? { throw Self.unused }
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: String
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) { throw Self.unused }
 }
 

@@ -1,5 +1,6 @@
 public import Backups
 public import ClusterAPI
+internal import Domain
 internal import Platform
 internal import Runtimes
 
@@ -117,7 +118,7 @@ extension Draft {
     }
 
     private mutating func beginOperation(
-        _ choice: RestoreChoice, for target: TargetSpec, request: String?, wantsAll: Bool = false
+        _ choice: RestoreChoice, for target: RestoreTarget, request: String?, wantsAll: Bool = false
     ) {
         let revision = choice.resolved?.revision ?? choice.manifest?.contents.reached ?? 0
         // Its name must be free on machines that do not answer, too.
@@ -249,7 +250,7 @@ extension Draft {
         self.status.clusterID = String(clusterID, radix: 16)
         (self.status.revision, self.memory.revision) = (self.view.revision, self.view.revision)
         // The member's place records what was restored.
-        let restored = process.origin.flatMap { RestoredData($0) }
+        let restored = process.origin
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         // What is written from here on is in no backup yet: the next snapshot is due at once.
@@ -351,7 +352,7 @@ extension Draft {
 
     /// - Parameter since: See ``Restoration/since``.
     private func makeReport(
-        _ artifact: SnapshotArtifact?, of target: TargetSpec, restored: Int64?, lastSeen: Int64, since: Int64
+        _ artifact: SnapshotArtifact?, of target: RestoreTarget, restored: Int64?, lastSeen: Int64, since: Int64
     ) -> RestoreResult {
         let revision = max(restored ?? artifact?.revision ?? 0, 1)
         // The cluster went on from far above what is brought back: no write had the revisions between.

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 internal import Runtimes
 
@@ -105,7 +106,7 @@ extension Draft {
     }
 
     /// The id of the cluster that a target belongs to: the store may also hold snapshots from before an earlier restore.
-    private func clusterID(for target: TargetSpec, in snapshots: [SnapshotManifest]) -> String? {
+    private func clusterID(for target: RestoreTarget, in snapshots: [SnapshotManifest]) -> String? {
         let current = snapshots.filter { $0.labels.clusterID == self.status.clusterID }
         switch target {
         case .time(let time):

@@ -202,7 +202,7 @@ extension Draft {
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
-        let verdicts = Retention(backup.retention).verdicts(on: listing.snapshots)
+        let verdicts = backup.retention.verdicts(on: listing.snapshots)
         let old = self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot))
         guard !old.isEmpty else { return nil }
         return self.act(

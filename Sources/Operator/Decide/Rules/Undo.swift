@@ -36,7 +36,7 @@ extension Draft {
     /// The revision that the cluster went on from after its last restore; 0 where that is not known.
     var startRevision: Int64 {
         if let last = self.status.lastRestore { return last.startRevision }
-        return self.view.members.compactMap { $0.process?.origin.flatMap { RestoredData($0) }?.startRevision }.max() ?? 0
+        return self.view.members.compactMap { $0.process?.origin?.startRevision }.max() ?? 0
     }
 
     /// What an undo brings back.

@@ -1,19 +1,7 @@
+public import Domain
 public import Platform
 
-/// Which snapshots to keep. A snapshot stays when any rule keeps it. The newest always stays, so that there is something to
-/// restore from. Hours, days, weeks, months and years are in UTC; weeks are those of ISO 8601.
-public struct Retention: Sendable, Hashable {
-    /// The newest this many.
-    public var keepLast: Int
-    /// The newest of each of the last this many hours that have one.
-    public var hourly: Int
-    /// The newest of each of the last this many days that have one.
-    public var daily: Int
-    /// The same of weeks, months and years.
-    public var weekly: Int
-    public var monthly: Int
-    public var yearly: Int
-
+extension Retention {
     /// Why a snapshot is kept.
     public enum Reason: String, Sendable, Hashable, CaseIterable, Comparable {
         case newest, last, hourly, daily, weekly, monthly, yearly
@@ -29,18 +17,6 @@ public struct Retention: Sendable, Hashable {
         public var reasons: [Reason]
 
         public var isKept: Bool { !self.reasons.isEmpty }
-    }
-
-    /// A negative count means zero.
-    public init(
-        keepLast: Int = 10, hourly: Int = 0, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0
-    ) {
-        self.keepLast = keepLast
-        self.hourly = hourly
-        self.daily = daily
-        self.weekly = weekly
-        self.monthly = monthly
-        self.yearly = yearly
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.

@@ -1,0 +1,7 @@
+/// What kind of program runs a member. Specs, members' places and agents all spell it as its raw value.
+public enum EngineType: String, Sendable, Hashable, Codable, CaseIterable {
+    /// `quorate member`.
+    case native = "Native"
+    /// etcd's own.
+    case etcd = "Etcd"
+}
