@@ -123,8 +123,8 @@ public struct Agent: Service {
             if isAlone, !wasAlone {
                 self.log.notice(
                     """
-                    no controller has called for \(self.configuration.patience): members that end are started again as they \
-                    last were\(self.configuration.pod == nil ? Self.advice : "")
+                    no controller has called for \(self.configuration.patience): members that exit are restarted with their \
+                    last options\(self.configuration.pod == nil ? Self.advice : "")
                     """)
             }
             guard self.silence.duration(now: self.clock.uptime()) > self.configuration.patience else { continue }
@@ -132,7 +132,7 @@ public struct Agent: Service {
         }
     }
 
-    private static let advice = ". If this machine was deleted at the controller, have it join again"
+    private static let advice = ". If this machine was deleted at the controller, join it again"
 
     /// Whether there were any.
     private func startEnded(_ reason: String) async -> Bool {
@@ -173,7 +173,7 @@ public struct Agent: Service {
         guard var place = request.cluster else { throw RuntimeError(.other, "the call names no cluster") }
         let name = "\(place.namespace).\(place.name)"
         guard !name.contains("/"), !name.hasPrefix("."), !place.uid.isEmpty else {
-            throw RuntimeError(.refused, "\(place.key) is no cluster that this machine can have")
+            throw RuntimeError(.refused, "\(place.key) is not a valid cluster for this machine")
         }
         place.dataDirectory = "\(self.clusters)/\(name)"
         (place.usesHosts, place.pods) = (false, nil)
@@ -223,7 +223,7 @@ public struct Agent: Service {
         }
         if case .dismiss = request.call {
             self.log.notice(
-                "this machine was deleted at the controller, and has no members any more: to use it again, have it join again")
+                "this machine was deleted at the controller, and has no members any more: join it again to use it")
             return AgentMessage(Done())
         }
         let cluster = try self.place(request)
@@ -236,7 +236,7 @@ public struct Agent: Service {
             try await self.runtime.secure(member, of: cluster, with: certificates)
         case .start(let member, let options):
             guard self.configuration.pod?.onlyReads != true else {
-                throw RuntimeError(.refused, "this pod is there to have the files of \(member) read, and runs no member")
+                throw RuntimeError(.refused, "this pod only serves the files of \(member), and runs no member")
             }
             return AgentMessage(try await self.runtime.start(member, of: cluster, with: options))
         case .stop(let member, let grace): try await self.runtime.stop(member, of: cluster, grace: grace)
@@ -246,7 +246,9 @@ public struct Agent: Service {
         case .deleteData: try await self.runtime.deleteData(of: cluster)
         case .release: try await self.runtime.release(cluster)
         case .keep(let record):
-            guard record.uid == cluster.uid else { throw RuntimeError(.refused, "the record is not of \(cluster.key)") }
+            guard record.uid == cluster.uid else {
+                throw RuntimeError(.refused, "the record does not belong to \(cluster.key)")
+            }
             try await self.runtime.keep(record, of: cluster)
         case .receive(let member, let path, let offset, let isFirst):
             try await self.files.receive(bytes, for: member, at: path, offset, isFirst: isFirst, of: cluster)

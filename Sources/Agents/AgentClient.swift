@@ -63,7 +63,7 @@ struct AgentClient: AgentCalls {
                 url: "https://\(self.address)/", method: .POST, body: body, tlsConfiguration: self.configuration)
             return self.http.execute(request: call, deadline: .now() + TimeAmount(limit))
         } catch {
-            throw RuntimeError(.other, "\(self.address) is no address of an agent: \(error)")
+            throw RuntimeError(.other, "\(self.address) is not an agent's address: \(error)")
         }
     }
 
@@ -75,9 +75,9 @@ struct AgentClient: AgentCalls {
             // The agent's server has no connection for another client, and says so in words.
             if [.tooManyRequests, .serviceUnavailable].contains(response.status) {
                 let reason = String(decoding: body.prefix(300), as: UTF8.self).split(separator: "\n").first ?? "it is full"
-                throw RuntimeError(.unreachable, "the agent takes no request: \(reason)")
+                throw RuntimeError(.unreachable, "the agent refuses the request: \(reason)")
             }
-            throw RuntimeError(.other, "what answers is no agent: status \(response.status.code)")
+            throw RuntimeError(.other, "the server there is not an agent: status \(response.status.code)")
         }
         guard response.status == .ok else { throw try message.value(RuntimeError.self) }
         return (try message.value(type), message.bytes)

@@ -45,7 +45,7 @@ struct ClusterFiles: Sendable {
         let isPlain = path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
             !$0.isEmpty && !$0.hasPrefix(".")
         }
-        guard isPlain, offset >= 0 else { throw RuntimeError(.other, "\"\(path)\" is no file of a data directory") }
+        guard isPlain, offset >= 0 else { throw RuntimeError(.other, "\"\(path)\" is not a file of a data directory") }
         let directory = "\(cluster.dataDirectory)/\(member)"
         try await self.runtime.requireOwn(directory, of: cluster)
         let target = "\(directory)/\(Self.received)/\(path)"

@@ -33,12 +33,12 @@ extension HostAuthority: Registrar {
 
     public func admit(_ request: JoinRequest, from address: String) async throws(RuntimeError) -> JoinAnswer {
         let signer = try await self.signer()
-        guard let token = JoinToken(request.token) else { throw RuntimeError(.refused, "that is no token") }
+        guard let token = JoinToken(request.token) else { throw RuntimeError(.refused, "that is not a token") }
         if let refusal = token.refusal(by: signer, now: self.clock.now()) { throw RuntimeError(.refused, refusal) }
         let host = request.host ?? address
         let name = request.name.lowercased()
         guard isLabel(name, isLowercase: true) else {
-            throw RuntimeError(.refused, "\(name) is no name for a machine: --name takes letters, digits and -")
+            throw RuntimeError(.refused, "\(name) is not a name for a machine: --name takes letters, digits and -")
         }
         let certificate = try await self.certificate(for: name, at: host, publicKey: request.publicKey)
         var object = EtcdHost(

@@ -48,7 +48,8 @@ public final class HostAuthority: AgentIssuer {
         let now = self.clock.now()
         if let own = self.own.withLock(\.self), own.renewAt > now { return (own.certificate, own.certificate, own.authority) }
         guard let signer = try await self.knownSigner() else {
-            throw RuntimeError(.refused, "there is no authority of machines: its record is gone from the controller's store")
+            throw RuntimeError(
+                .refused, "the certificate authority for machines is missing: its record is gone from the controller's store")
         }
         let ends = min(now + .seconds(86_400), signer.facts.ends)
         let certificate = try Self.made { () throws(CertificateError) in

@@ -70,7 +70,7 @@ extension Hosts {
         let objects = self.state.withLock { $0.objects }
         let listed: [EtcdHost]
         do { listed = try await objects.list(EtcdHost.self).items } catch {
-            throw RuntimeError(.other, "the store does not tell which machines joined: \(error)")
+            throw RuntimeError(.other, "cannot read from the store which machines joined: \(error)")
         }
         guard !listed.isEmpty else {
             return self.state.withLock { ($0.machines, $0.lookedAt) = ([:], self.clock.uptime()) }

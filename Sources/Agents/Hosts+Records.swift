@@ -89,7 +89,7 @@ extension Hosts {
                     return kept
                 }
             } catch {
-                self.log.warning("\(machine) does not tell of clusters there; an agent of an earlier version cannot: \(error)")
+                self.log.warning("\(machine) does not list its clusters; its agent may be too old: \(error)")
             }
         }
         return found

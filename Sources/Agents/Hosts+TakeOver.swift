@@ -17,7 +17,7 @@ extension Hosts {
         _ process: FoundProcess, as member: String, of cluster: ClusterPlace
     ) async throws(RuntimeError) -> MemberPlace {
         guard let host = process.host else {
-            throw RuntimeError(.refused, "\(process.name) runs on no machine that has joined")
+            throw RuntimeError(.refused, "\(process.name) does not run on a machine that has joined")
         }
         let place = try await self.link(to: host).takeOver(process, as: member, of: cluster)
         _ = try await self.members(of: cluster, on: host, answers: true, acts: true)

@@ -132,7 +132,7 @@ extension AgentIdentity {
         disk: any Disk
     ) async throws(RuntimeError) -> String {
         guard let token = JoinToken(text) else {
-            throw RuntimeError(.other, "that is no token: quorate host token, at the controller, prints the whole command")
+            throw RuntimeError(.other, "that is not a token: quorate host token, at the controller, prints the whole command")
         }
         guard HostAndPort(controller) != nil else {
             throw RuntimeError(.other, "--join takes HOST:PORT, such as 10.0.0.10:7301 or [fd00::10]:7301, not \(controller)")
@@ -175,7 +175,7 @@ private struct Door {
         let text = String(decoding: answer.body, as: UTF8.self)
         guard JoinToken.fingerprint(of: text) == token.fingerprint else {
             throw RuntimeError(
-                .refused, "what answers at \(self.controller) is not the controller that made the token: nothing was sent to it"
+                .refused, "the server at \(self.controller) is not the controller that made the token: nothing was sent to it"
             )
         }
         return text

@@ -28,7 +28,7 @@ struct PodProbes: Sendable {
         case "/readyz":
             return await self.isReady()
                 ? HTTP1Response(.ok, "text/plain", "ok\n") : HTTP1Response(.serviceUnavailable, "text/plain", "not ready\n")
-        default: return HTTP1Response(.notFound, "text/plain", "here are only /livez and /readyz\n")
+        default: return HTTP1Response(.notFound, "text/plain", "only /livez and /readyz are served here\n")
         }
     }
 }

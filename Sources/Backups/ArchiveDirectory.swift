@@ -111,7 +111,7 @@ public struct ArchiveDirectory: Sendable {
             let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
             let segment = try ArchivedSegment(decoding: bytes, of: path)
             guard segment.name == name else {
-                throw BackupError(.damaged, "\(path): describes \(segment.name), not what it is named after")
+                throw BackupError(.damaged, "\(path): describes \(segment.name), which does not match its name")
             }
             let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
             guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was looked at") }

@@ -76,7 +76,7 @@ public struct FileSnapshotStore: SnapshotStore {
         guard let link = catalog.links[manifest.name] else { throw Self.absent(manifest, catalog) }
         guard link.manifest == manifest else {
             let path = directory.path(SnapshotDirectory.manifest(manifest.name))
-            throw BackupError(.damaged, "\(path): is not the manifest that was to be verified")
+            throw BackupError(.damaged, "\(path): is a different manifest from the one being verified")
         }
         guard catalog.whole.contains(manifest.name) else { throw Self.absent(manifest, catalog) }
         try await self.threads.reader.run { () throws(BackupError) in
@@ -84,7 +84,7 @@ public struct FileSnapshotStore: SnapshotStore {
             let (size, hash) = try SavedSnapshot.verify(path, directory.disk, progress: progress)
             guard size == manifest.sizeBytes, hash == manifest.sha256 else {
                 throw BackupError(
-                    .damaged, "\(path): is a whole snapshot, but not the one of its manifest: its hash is \(hash)")
+                    .damaged, "\(path): is a whole snapshot, but does not match its manifest: its hash is \(hash)")
             }
             let contents = try inspect(path, directory.disk)
             guard contents == manifest.contents else {
@@ -187,7 +187,8 @@ public struct FileSnapshotStore: SnapshotStore {
         }
         guard isPlain, !name.isEmpty, !name.hasPrefix("."), name.utf8.count <= 200 else {
             throw BackupError(
-                .refused, "\"\(name)\" cannot name a snapshot: use at most 200 letters, digits, -, _ and ., the first no dot")
+                .refused,
+                "\"\(name)\" cannot name a snapshot: use at most 200 letters, digits, -, _ and ., and do not begin with a dot")
         }
     }
 }

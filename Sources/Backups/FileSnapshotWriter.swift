@@ -42,7 +42,7 @@ final class FileSnapshotWriter: SnapshotWriter {
         }
         try directory.sweep(catalog)
         if catalog.marks[name] != nil, try directory.files.stat(SnapshotDirectory.mark(name)) != nil {
-            throw BackupError(.refused, "\(name): is being written by another")
+            throw BackupError(.refused, "\(name): is being written by another writer")
         }
         if catalog.orphans[name] != nil, try directory.files.stat(SnapshotDirectory.snapshot(name)) != nil {
             throw BackupError(.refused, "\(directory.path(SnapshotDirectory.snapshot(name))): is there already")
@@ -88,7 +88,7 @@ final class FileSnapshotWriter: SnapshotWriter {
         }
     }
 
-    private var ended: BackupError { BackupError(.refused, "\(self.name): is finished or dropped already") }
+    private var ended: BackupError { BackupError(.refused, "\(self.name): was already finished or dropped") }
 
     private func endingOnFailure<Value: Sendable>(
         _ work: (inout State) throws(BackupError) -> Value
@@ -156,7 +156,7 @@ final class FileSnapshotWriter: SnapshotWriter {
             guard !catalog.manifests.contains(self.name) else {
                 // The snapshot is that manifest's now.
                 state.written = []
-                throw BackupError(.refused, "\(self.name): was finished by another")
+                throw BackupError(.refused, "\(self.name): was finished by another writer")
             }
             let head = catalog.head
             let manifest = SnapshotManifest(
@@ -174,7 +174,7 @@ final class FileSnapshotWriter: SnapshotWriter {
             try self.put(bytes, &state)
             return manifest
         }
-        throw BackupError(.conflict, "\(self.name): others remove snapshots faster than this one can follow them")
+        throw BackupError(.conflict, "\(self.name): snapshots are being removed too fast to link this one to the one before it")
     }
 
     /// Puts the manifest: from then on the snapshot is listed.

@@ -18,7 +18,7 @@ enum SealedText {
         let body = bytes.dropLast(seal)
         guard bytes.suffix(seal).elementsEqual("\(self.opening)\(sha256(body))\(self.closing)".utf8) else {
             throw BackupError(
-                .damaged, "\(path): at byte \(body.count): the checksum that ends it does not match what is before it")
+                .damaged, "\(path): at byte \(body.count): the checksum at its end does not match its content")
         }
         do {
             return try Node.read(json: bytes)

@@ -33,7 +33,8 @@ public enum SavedSnapshot {
             while hash.count < size {
                 let bytes = try file.read(at: hash.count, count: 1 << 20)
                 guard !bytes.isEmpty else {
-                    throw BackupError(.damaged, "\(path): at byte \(hash.count): the file ends before its \(size) bytes do")
+                    throw BackupError(
+                        .damaged, "\(path): at byte \(hash.count): the file ends here, but should have \(size) bytes")
                 }
                 hash.update(bytes)
                 progress?(min(hash.count, size), size)
@@ -85,8 +86,9 @@ struct TrailingHash {
             let image = self.count - Int64(self.tail.count)
             throw BackupError(
                 .damaged,
-                "\(path): at byte \(image): the hash kept here, \(hexadecimal(self.tail)), is not that of the \(image) bytes "
-                    + "before it, \(hexadecimal(hash))")
+                "\(path): at byte \(image): the stored hash is \(hexadecimal(self.tail)), but the \(image) bytes before it "
+                    + "hash to \(hexadecimal(hash))"
+            )
         }
         return hexadecimal(hash)
     }

@@ -133,7 +133,7 @@ struct SnapshotDirectory: Sendable {
                 if !catalog.manifests.contains(name) { catalog.orphans[name] = entry }
             } else {
                 let name = entry.name.hasSuffix("/") ? String(entry.name.dropLast()) : entry.name
-                catalog.damaged[name] = "is no file of a snapshot directory"
+                catalog.damaged[name] = "is not a file of a snapshot directory"
             }
         }
         // A snapshot that is being written or removed is neither listed nor damaged.
@@ -214,7 +214,7 @@ struct SnapshotDirectory: Sendable {
             manifest.labels.uid = String(decoding: try self.read(Self.owner(name)), as: UTF8.self)
         }
         guard manifest.name == name else {
-            throw BackupError(.damaged, "\(path): describes \(manifest.name), not what it is named after")
+            throw BackupError(.damaged, "\(path): describes \(manifest.name), which does not match its name")
         }
         return Link(manifest: manifest, sha256: Backups.sha256(bytes))
     }
@@ -253,7 +253,8 @@ struct SnapshotDirectory: Sendable {
                 continue
             }
             catalog.whole.removeAll { $0 == name }
-            catalog.damaged[file] = catalog.damaged[file] ?? "was changed after \(link.manifest.name) was made to follow it"
+            catalog.damaged[file] =
+                catalog.damaged[file] ?? "was changed after the next snapshot, \(link.manifest.name), was linked to it"
         }
     }
 

@@ -62,7 +62,7 @@ public struct SnapshotLocation: Sendable, Hashable {
             let digits = bytes.prefix(2)
             guard digits.count == 2, digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }),
                 let value = UInt8(String(decoding: digits, as: UTF8.self), radix: 16)
-            else { throw BackupError(.refused, "\(text): after % two hexadecimal digits must stand") }
+            else { throw BackupError(.refused, "\(text): % must be followed by two hexadecimal digits") }
             decoded.append(value)
             bytes = bytes.dropFirst(2)
         }
@@ -87,11 +87,11 @@ public struct SnapshotLocation: Sendable, Hashable {
         // Stores differ in what else they allow; what has an `@` or `:` is the address of a machine.
         guard !bucket.isEmpty, bucket.utf8.allSatisfy(self.isOfBucketName), bucket != ".", bucket != ".." else {
             throw BackupError(
-                .refused, "\(text): after s3:// the name of a bucket must stand, of letters, digits, \"-\", \".\" and \"_\"")
+                .refused, "\(text): s3:// must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\"")
         }
         while parts.last?.isEmpty == true { parts.removeLast() }
         for part in parts where ["", ".", ".."].contains(part) {
-            throw BackupError(.refused, "\(text): between two \"/\" a name must stand, and not \"\(part)\"")
+            throw BackupError(.refused, "\(text): expected a name between two \"/\", not \"\(part)\"")
         }
         let uri = self.bucketScheme + ([bucket] + parts).joined(separator: "/")
         guard !uri.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }), uri.utf8.count <= 1024 else {
@@ -159,7 +159,7 @@ public struct SnapshotLocation: Sendable, Hashable {
         else { return found }
         guard manifest.sizeBytes == size, manifest.sha256 == hash, manifest.contents == contents else {
             throw BackupError(
-                .damaged, "\(self.path): is a whole snapshot, but not the one of its manifest: its hash is \(hash)")
+                .damaged, "\(self.path): is a whole snapshot, but does not match its manifest: its hash is \(hash)")
         }
         return manifest
     }

@@ -76,7 +76,7 @@ enum TimeMarkText {
             guard let mark = self.parse(bytes[start..<end]) else {
                 // Only the last line can have been torn, and then nothing but zeros or its own rest follows.
                 if bytes[end...].dropFirst().allSatisfy({ $0 == 0 }) { break }
-                throw BackupError(.damaged, "\(path): at byte \(start): this is no time mark")
+                throw BackupError(.damaged, "\(path): at byte \(start): this is not a time mark")
             }
             if let last = marks.last, mark.index < last.index {
                 throw BackupError(.damaged, "\(path): at byte \(start): the mark's index \(mark.index) is below that before it")

@@ -52,7 +52,7 @@ public struct BoltBucket {
         }
         let page = try Page(inline, at: pageOffset, of: file.path)
         guard page.end == inline.endIndex else {
-            throw file.error(at: pageOffset, "bucket \"\(name)\" has an inline page that ends before its value does")
+            throw file.error(at: pageOffset, "bucket \"\(name)\" has an inline page that is shorter than its value")
         }
         self.content = .inline(page)
     }

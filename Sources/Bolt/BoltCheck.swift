@@ -54,7 +54,7 @@ extension BoltFile {
                 continue
             }
             guard names.count < Self.maximumNesting else {
-                throw self.error(at: entry.offset, "buckets lie more than \(Self.maximumNesting) deep in one another")
+                throw self.error(at: entry.offset, "buckets are nested more than \(Self.maximumNesting) deep")
             }
             report.buckets += 1
             try self.walk(try cursor.bucket(entry), within: names + [entry.key], pages, &report, visit)

@@ -173,7 +173,7 @@ private final class Compaction {
 
     func copy(_ source: BoltReadBucket, to path: [[UInt8]]) throws(BoltError) {
         guard path.count <= BoltFile.maximumNesting else {
-            throw BoltError(file: self.database.path, offset: 0, what: "buckets lie too deep in one another to be copied")
+            throw BoltError(file: self.database.path, offset: 0, what: "buckets are nested too deep to be copied")
         }
         try self.open(path).setSequence(source.sequence)
         try source.forEachElement { (key, value, isBucket) throws(BoltError) in

@@ -87,14 +87,14 @@ public struct BoltCursor {
         let file = self.bucket.file
         self.visits += 1
         guard self.frames.count < Self.maximumDepth, self.visits <= file.meta.highWaterMark else {
-            throw file.error(at: referrer, "page \(id) is referred to in a circle")
+            throw file.error(at: referrer, "page \(id) is part of a cycle of references")
         }
         let page = try file.page(id, referredFrom: referrer)
         try self.pages?.account(for: id, bytes: page.bytes.count, referredFrom: referrer)
         // A leaf that loses its last key leaves its branch with it, and a bucket that does is written within its entry. Only
         // the bucket that holds all others keeps a page for nothing.
         guard page.count > 0 || id == file.meta.root else {
-            throw file.error(at: page.offset + 10, "leaf page \(id) has no element, as none of a branch or a bucket has")
+            throw file.error(at: page.offset + 10, "leaf page \(id) is empty, which no page of a branch or a bucket may be")
         }
         if page.count > 0 {
             if let lower, page.key(0).precedes(lower) {

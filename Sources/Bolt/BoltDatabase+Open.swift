@@ -71,7 +71,7 @@ extension OpenedFile {
         guard needed <= size else {
             throw BoltError(
                 file: path, offset: size,
-                what: "the file ends here, before its \(meta.highWaterMark) pages of \(meta.pageSize) bytes do")
+                what: "the file ends here, but should have \(meta.highWaterMark) pages of \(meta.pageSize) bytes")
         }
         let mapping = try onDisk(path) { () throws(DiskError) in try file.map(BoltDatabase.mappedBytes(for: needed)) }
         let source = PageSource(file: path, mapping: mapping, pageSize: meta.pageSize, highWaterMark: meta.highWaterMark)

@@ -42,7 +42,7 @@ public final class BoltFile {
         guard Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) <= self.size else {
             throw BoltError(
                 file: file.path, offset: self.size,
-                what: "the file ends here, before its \(self.meta.highWaterMark) pages of \(self.meta.pageSize) bytes do")
+                what: "the file ends here, but should have \(self.meta.highWaterMark) pages of \(self.meta.pageSize) bytes")
         }
     }
 
@@ -115,7 +115,7 @@ public final class BoltFile {
     /// Page `id` with its overflow, its header compared with its position.
     func bytes(of id: UInt64, referredFrom referrer: Int64) throws(BoltError) -> (bytes: [UInt8], offset: Int64) {
         guard (2..<self.meta.highWaterMark).contains(id) else {
-            throw self.error(at: referrer, "page \(id) is referred to, of \(self.meta.highWaterMark) pages")
+            throw self.error(at: referrer, "page \(id) is referred to, but there are only \(self.meta.highWaterMark) pages")
         }
         let offset = Int64(id) * Int64(self.meta.pageSize)
         let first = try self.exactly(self.meta.pageSize, at: offset)

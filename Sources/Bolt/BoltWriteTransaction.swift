@@ -187,7 +187,7 @@ public final class BoltWriteTransaction {
         while let (id, referrer) = next.popLast() {
             visits += 1
             guard visits <= self.source.highWaterMark else {
-                throw self.source.error(at: referrer, "page \(id) is referred to in a circle")
+                throw self.source.error(at: referrer, "page \(id) is part of a cycle of references")
             }
             let page = try self.source.page(id, referredFrom: referrer)
             self.freed.append(PageRun(start: id, count: Int(page.overflow) + 1))

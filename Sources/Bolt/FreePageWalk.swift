@@ -52,7 +52,7 @@ private struct FreePageWalk {
 
     private mutating func addBuckets(of page: MappedPage, depth: Int) throws(BoltError) {
         guard depth <= BoltFile.maximumNesting else {
-            throw self.source.error(at: page.offset, "buckets lie more than \(BoltFile.maximumNesting) deep in one another")
+            throw self.source.error(at: page.offset, "buckets are nested more than \(BoltFile.maximumNesting) deep")
         }
         var hasBuckets = false
         for index in 0..<page.count where try page.leaf(index, self.source).isBucket {

@@ -47,7 +47,7 @@ final class PageSource: Sendable {
         let header = unsafe PageHeader(self.mapping.bytes.baseAddress! + start)
         guard header.id == id, header.flags == PageHeader.freelist else {
             throw self.error(
-                at: Int64(start), "page \(id) calls itself page \(header.id) with flags \(header.flags): it is no freelist")
+                at: Int64(start), "page \(id) calls itself page \(header.id) with flags \(header.flags): it is not a freelist")
         }
         guard UInt64(header.overflow) < self.highWaterMark - id else {
             throw self.error(
@@ -92,7 +92,7 @@ final class PageSource: Sendable {
 
     @inline(never)
     private func strayReference(_ id: UInt64, _ referrer: Int64) -> BoltError {
-        self.error(at: referrer, "page \(id) is referred to, of \(self.highWaterMark) pages")
+        self.error(at: referrer, "page \(id) is referred to, but there are only \(self.highWaterMark) pages")
     }
 
     @inline(never)

@@ -195,7 +195,7 @@ struct Tree {
         case .page(let page): offset = page.offset
         case .node(let node): offset = self.offset(of: node)
         }
-        return self.source.error(at: offset, "pages refer to one another in a circle below this one")
+        return self.source.error(at: offset, "pages below this one refer to one another in a cycle")
     }
 }
 

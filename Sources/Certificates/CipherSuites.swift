@@ -25,7 +25,7 @@ public enum CipherSuites {
     static func values(_ names: [String]) throws(CertificateError) -> [NIOTLSCipher] {
         try names.map { name throws(CertificateError) in
             guard let value = self.all[name] else {
-                throw CertificateError("\(name): is no cipher suite that is offered; there are \(self.all.keys.sorted())")
+                throw CertificateError("\(name): is not a supported cipher suite; choose from \(self.all.keys.sorted())")
             }
             return value
         }

@@ -28,7 +28,7 @@ public final class ClientSecurity: Sendable {
         files: TLSFiles, disk: any Disk, protocols: [String] = [], allowedNames: [String] = [], allowedHosts: [String] = [],
         verifies: Bool = true, log: @escaping @Sendable (String) -> Void
     ) throws(CertificateError) {
-        let reloading = try Reloading(files, disk, onFailure: { log("\($0); the certificates from before stay in use") }) {
+        let reloading = try Reloading(files, disk, onFailure: { log("\($0); the previous certificates stay in use") }) {
             () throws(CertificateError) in
             let material = try TLSMaterial(files, disk)
             return Loaded(context: try Self.context(material, protocols, verifies: verifies), material: material)

@@ -37,9 +37,9 @@ public struct JoinToken: Sendable, CustomStringConvertible {
         // Every character is compared, so that the time taken tells nothing.
         let difference = zip(self.proof.utf8, expected.utf8).reduce(0) { $0 | ($1.0 ^ $1.1) }
         guard difference == 0, self.proof.utf8.count == expected.utf8.count else {
-            return "the token is not by this controller"
+            return "the token was not made by this controller"
         }
-        return now.seconds < self.ends ? nil : "the token has ended: quorate host token makes another"
+        return now.seconds < self.ends ? nil : "the token has expired: quorate host token makes another"
     }
 
     /// - Parameter certificate: PEM.

@@ -23,7 +23,7 @@ enum PEM {
             throw CertificateError("\(source): holds no private key (PEM)")
         }
         guard block.discriminator != "ENCRYPTED PRIVATE KEY" else {
-            throw CertificateError("\(source): the private key has a password; etcd takes none either. Store it without")
+            throw CertificateError("\(source): the private key has a password; store it without one, as etcd needs it too")
         }
         return block
     }
@@ -32,7 +32,7 @@ enum PEM {
         do {
             return try PEMDocument.parseMultiple(pemString: text)
         } catch {
-            throw CertificateError("\(source): is no PEM text: \(error)")
+            throw CertificateError("\(source): is not PEM text: \(error)")
         }
     }
 }

@@ -30,7 +30,7 @@ struct PeerRules: Sendable {
     func refusal(of chain: [Certificate]) async -> CertificateError? {
         guard let leaf = chain.first else { return CertificateError("no certificate was shown") }
         // Each is a way to try.
-        guard chain.count <= 16 else { return CertificateError("\(chain.count) certificates were shown; 16 are the most") }
+        guard chain.count <= 16 else { return CertificateError("\(chain.count) certificates were shown; the limit is 16") }
         let facts = CertificateFacts(leaf)
         let who = "the certificate of \"\(facts.name)\""
         if let revoked, chain.contains(where: revoked.holds) { return CertificateError("\(who) is revoked") }
@@ -43,7 +43,7 @@ struct PeerRules: Sendable {
                 "\(who) is not for \(address), where the connection comes from; it is for \(Self.names(leaf))")
         case .couldNotValidate(let failures):
             guard let failure = failures.first else {
-                return CertificateError("\(who) is by \"\(facts.issuer)\", which is not among the trusted authorities")
+                return CertificateError("\(who) was issued by \"\(facts.issuer)\", which is not among the trusted authorities")
             }
             return CertificateError("\(who) \(failure.policyFailureReason)")
         }
@@ -53,7 +53,7 @@ struct PeerRules: Sendable {
     /// ended since. What else there is to check stands in files, and with changed files no session is resumed.
     static func refusal(ofResumed certificate: Certificate, now: Timestamp = SystemClock().now()) -> CertificateError? {
         let facts = CertificateFacts(certificate)
-        return facts.ends < now ? CertificateError("the certificate of \"\(facts.name)\" ended at \(facts.ends)") : nil
+        return facts.ends < now ? CertificateError("the certificate of \"\(facts.name)\" expired at \(facts.ends)") : nil
     }
 
     fileprivate static func names(_ leaf: Certificate) -> HostNames {

@@ -15,7 +15,7 @@ struct RevocationList: Sendable {
             do {
                 try self.add(try DER.parse(list))
             } catch {
-                throw CertificateError("\(source): is no revocation list: \(error)")
+                throw CertificateError("\(source): is not a revocation list: \(error)")
             }
         }
     }

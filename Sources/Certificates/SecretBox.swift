@@ -25,7 +25,9 @@ public struct SecretBox: Sendable {
         } catch {
             throw CertificateError("the key file \(error)")
         }
-        guard bytes.count == 32 else { throw CertificateError("\(path): is no key file: it has \(bytes.count) bytes, not 32") }
+        guard bytes.count == 32 else {
+            throw CertificateError("\(path): is not a key file: it has \(bytes.count) bytes, not 32")
+        }
         self.key = SymmetricKey(data: bytes)
     }
 

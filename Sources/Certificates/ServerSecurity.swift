@@ -47,7 +47,7 @@ public final class ServerSecurity: Sendable {
         self.rules = rules
         self.refusals = RefusalLog(log)
         self.loaded = try Reloading(
-            rules.files, disk, onFailure: { log("\($0); the certificates from before stay in use") }
+            rules.files, disk, onFailure: { log("\($0); the previous certificates stay in use") }
         ) { () throws(CertificateError) in
             let material = try TLSMaterial(rules.files, disk)
             return Loaded(context: try Self.context(rules, material), material: material)

@@ -76,7 +76,7 @@ extension AdoptionStatus: Fielded {
         list.field(
             "clientsLeft", &self.clientsLeft, .list(of: .text), "Addresses of clients that are connected to old members alone.",
             isOmitted: self.clientsLeft.isEmpty)
-        list.field("completedAt", &self.completedAt, .timestamp, "When the last member of the adopted cluster was gone.")
+        list.field("completedAt", &self.completedAt, .timestamp, "When the last member of the adopted cluster was removed.")
         list.field("withdrawnAt", &self.withdrawnAt, .timestamp, "When the new members had left the cluster again.")
     }
 }
@@ -91,6 +91,6 @@ extension FormerMember: Fielded {
         list.field(
             "clients", &self.clients, .list(of: .text), "Addresses that are connected to its client port.",
             isOmitted: self.clients.isEmpty)
-        list.field("removedAt", &self.removedAt, .timestamp, "When it was no member any more.")
+        list.field("removedAt", &self.removedAt, .timestamp, "When it stopped being a member.")
     }
 }

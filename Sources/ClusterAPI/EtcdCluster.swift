@@ -1,5 +1,5 @@
 public import Domain
-public import Platform
+internal import Platform
 
 /// A cluster as its owner wants it, and as it was last seen.
 public struct EtcdCluster: Resource, Hashable {
@@ -103,7 +103,7 @@ public struct StorageSpec: Sendable, Hashable {
         guard self.quota < 1 << 20 else { return nil }
         let meant = self.quota <= 64 ? "\(self.quota)Gi" : "\(self.quota)Mi"
         return "is \(self.quota) bytes, which the first writes fill: did you mean \(meant)? "
-            + "The least that makes sense is \(Self.text(Self.leastSensible))"
+            + "Give at least \(Self.text(Self.leastSensible))"
     }
 
     /// The least quota that leaves a tenth free above a database of so many bytes. Below that the NOSPACE alarm stays.

@@ -208,7 +208,7 @@ public enum Manifest {
             }
             // Of two in one file its own errors tell.
             guard other.file != document.file else { return nil }
-            let message = "\(document.identity) is in \(other.place) already: keep one of the two, since neither is followed"
+            let message = "\(document.identity) is in \(other.place) already: neither is used until you remove one"
             let path = "metadata.name"
             return (
                 document.identity,
@@ -247,7 +247,7 @@ public enum Manifest {
                 let name = Format.timeZone.read(zone, &form), !knowsZone(name)
             else { continue }
             reading.path = parents + ["timeZone"]
-            let _: Never? = reading.refuse(zone, "is no time zone of this machine: see /usr/share/zoneinfo")
+            let _: Never? = reading.refuse(zone, "is not a time zone of this machine: see /usr/share/zoneinfo")
             reading.path = []
         }
     }

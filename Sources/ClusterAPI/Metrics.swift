@@ -46,10 +46,10 @@ extension Metric {
         "quorate_member_database_size_bytes", .gauge, labels: Self.member, "Size of the member's database file.")
     public static let databaseInUse = Metric(
         "quorate_member_database_in_use_bytes", .gauge, labels: Self.member,
-        "What of the member's database file is in use; defragmentation frees the rest.")
+        "How much of the member's database file is in use; defragmentation frees the rest.")
     public static let certificateExpiry = Metric(
         "quorate_cluster_certificate_expiry_timestamp_seconds", .gauge, labels: Self.cluster,
-        "When the first certificate of a cluster ends.")
+        "When the first certificate of a cluster expires.")
     public static let lastBackupSuccess = Metric(
         "quorate_backup_last_success_timestamp_seconds", .gauge, labels: Self.cluster,
         "When the last whole snapshot was taken.")
@@ -58,12 +58,12 @@ extension Metric {
         "When a snapshot was last read whole and found good.")
     public static let restoreDuration = Metric(
         "quorate_backup_restore_duration_seconds", .gauge, labels: Self.cluster,
-        "How long the last restore took that proved a snapshot.")
+        "How long the last trial restore of a snapshot took.")
     public static let recoveryWindowStart = Metric(
         "quorate_backup_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
         "The earliest moment that can be restored: when the oldest good snapshot was taken.")
     public static let damagedBackups = Metric(
-        "quorate_backup_damaged", .gauge, labels: Self.cluster, "Snapshots that are there, and were found damaged.")
+        "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     public static let backupFailures = Metric(
         "quorate_backup_failures_total", .counter, labels: Self.cluster, "Snapshots that could not be taken.")
 
@@ -94,7 +94,7 @@ extension Metric {
         "quorate_member_slow_apply_total", .counter, labels: Self.member, "Entries that the member took long to apply.")
     public static let slowReads = Metric(
         "quorate_member_slow_read_indexes_total", .counter, labels: Self.member,
-        "Linearizable reads that waited long for the leader's word.")
+        "Linearizable reads that waited long for the leader to confirm them.")
     public static let quota = Metric(
         "quorate_member_quota_backend_bytes", .gauge, labels: Self.member,
         "The size of the database at which the member refuses writes.")

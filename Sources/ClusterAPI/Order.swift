@@ -1,3 +1,4 @@
+internal import Domain
 public import Platform
 internal import YAML
 
@@ -49,7 +50,7 @@ public enum Orders {
 
     /// What an order says whose cluster did not come in time.
     public static func waitedInVain(for name: String, until end: Timestamp?, near: String?) -> String {
-        let expired = end.map { "It expired at \($0) without having begun" } ?? "Nothing was done"
+        let expired = end.map { "It expired at \($0) before it began" } ?? "Nothing was done"
         let hint = near.map { " Did you mean \($0)?" } ?? ""
         return "\(expired): there is no cluster \(quoted(name)).\(hint) To give the order again, give it another name."
     }

@@ -63,7 +63,7 @@ public struct ResourceSchema: Sendable {
         ]
         for (name, schema) in others {
             var schema = schema
-            schema["description"] = "Kubernetes' own: taken, and not kept."
+            schema["description"] = "Set by Kubernetes: accepted, but not stored."
             properties[name] = .mapping(schema)
         }
         metadata["properties"] = .mapping(properties)

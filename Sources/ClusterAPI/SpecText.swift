@@ -17,7 +17,7 @@ enum SpecText {
         guard text.count % 2 == 0, !units.contains(0), let whole = String(validating: units, as: UTF16.self) else {
             throw YAMLError(
                 mark: Mark(line: 1, column: 1),
-                message: "begins as UTF-16 and is none to its end: it may be half written; save it as UTF-8")
+                message: "begins as UTF-16, but is not valid UTF-16 throughout: it may be half written; save it as UTF-8")
         }
         return Array(whole.utf8)
     }

@@ -61,7 +61,7 @@ extension EtcdCluster {
             troubles.append(
                 Trouble(
                     what: "Blocked: \(blocked.action)", message: blocked.reason,
-                    remedy: blocked.unblockedWhen.isEmpty ? "" : "Goes on when: \(blocked.unblockedWhen)",
+                    remedy: blocked.unblockedWhen.isEmpty ? "" : "Continues when: \(blocked.unblockedWhen)",
                     urgency: Alarm.all.count + 1, isGrave: false,
                     // A step may have to wait for the one before.
                     begins: self.isChanging ? blocked.since + .seconds(60) : nil))
@@ -173,7 +173,7 @@ private struct Alarm: Sendable {
         Alarm(
             "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.paused },
-            remedy: { name, _ in "Have the controller start what it can: quorate resume \(name)" }),
+            remedy: { name, _ in "Let the controller start the members that it can: quorate resume \(name)" }),
         Alarm(
             "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused },

@@ -63,7 +63,7 @@ struct API: Sendable {
         }
         if path.starts(with: ["api", "v1"]) { return try await self.core(request, Array(path.dropFirst(2))) }
         if path == ["join"], request.method == "POST" {
-            if try request.isDryRun() { throw .badRequest("a token is made or it is not: leave out dryRun") }
+            if try request.isDryRun() { throw .badRequest("making a token has no dry run: leave out dryRun") }
             return try await self.join()
         }
         guard request.method == "GET" else {

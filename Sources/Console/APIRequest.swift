@@ -69,7 +69,7 @@ struct APIRequest: Sendable {
 
     func number(_ name: String) throws(StatusError) -> Int64? {
         guard let text = self.query[name], !text.isEmpty else { return nil }
-        guard let number = Int64(text), number >= 0 else { throw .badRequest("\(name): \(quoted(text)) is no number") }
+        guard let number = Int64(text), number >= 0 else { throw .badRequest("\(name): \(quoted(text)) is not a number") }
         return number
     }
 

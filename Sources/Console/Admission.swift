@@ -111,7 +111,7 @@ public enum Admission {
     /// What is said to whoever wants something of an object that is being deleted.
     static func goes(_ existing: some AdmittedResource) -> String {
         let since = existing.metadata.deletionTimestamp.map { " since \($0)" } ?? ""
-        return "it is being deleted\(since), and its spec counts no more: apply it again once it is gone, to make a new one"
+        return "it is being deleted\(since), and its spec no longer applies: apply it again once it is gone, to make a new one"
     }
 
     /// Replaces the status alone.
@@ -206,7 +206,7 @@ extension EtcdCluster: AdmittedResource {
         return [
             .init(
                 "spec.engine.binaryDirectory",
-                "counts only in the files that `quorate run` was given, since the controller runs a program from there: "
+                "is allowed only in the files that `quorate run` was given, since the controller runs a program from there: "
                     + "put the spec among them, or leave the field out")
         ]
     }
@@ -237,7 +237,7 @@ extension EtcdCluster: AdmittedResource {
             return [
                 .init(
                     "spec.runtime.\(field)",
-                    "cannot be changed once the cluster has members, whose data is where they run: make another cluster there, "
+                    "cannot be changed once the cluster has members, since their data cannot move: make another cluster there, "
                         + "from a snapshot of this one")
             ]
         }

@@ -71,7 +71,7 @@ struct JSONPatch: Sendable {
             case .test:
                 guard try result.part(operation.path).isSame(as: operation.value) else {
                     let path = quoted("/" + operation.path.joined(separator: "/"))
-                    throw .unpatchable("\(path) has another value than the one tested for")
+                    throw .unpatchable("\(path) does not have the value that the patch tests for")
                 }
             }
         }
@@ -94,7 +94,7 @@ extension StatusError {
         StatusError(422, "Invalid", "the patch cannot be applied, and nothing was done: \(reason)")
     }
 
-    fileprivate static func missing(_ key: String) -> StatusError { .unpatchable("there is no \(quoted(key)) where it says") }
+    fileprivate static func missing(_ key: String) -> StatusError { .unpatchable("there is no \(quoted(key)) at that path") }
 }
 
 extension Node {

@@ -26,8 +26,8 @@ public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
             throw ListenError(
                 """
                 \(text): other machines can reach this address, and anyone there could change or delete every cluster. \
-                --tls-cert-file, --tls-private-key-file and --client-ca-file make it safe: only clients with a certificate by \
-                that authority get in. Without them, listen on 127.0.0.1, ::1 or unix:/path
+                --tls-cert-file, --tls-private-key-file and --client-ca-file make it safe: only clients with a certificate \
+                from that authority get in. Without them, listen on 127.0.0.1, ::1 or unix:/path
                 """)
         }
         self = .tcp(host: host, port: Int(port))

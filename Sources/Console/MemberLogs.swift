@@ -96,7 +96,7 @@ struct MemberLogs: Sendable {
         }
         if let text = request.query["sinceTime"] {
             guard let time = Timestamp(rfc3339: text) else {
-                throw .badRequest("sinceTime: \(quoted(text)) is no time such as 2026-11-22T14:03:22Z")
+                throw .badRequest("sinceTime: \(quoted(text)) is not a time such as 2026-11-22T14:03:22Z")
             }
             part.since = time
         }

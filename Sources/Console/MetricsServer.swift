@@ -63,7 +63,7 @@ public struct MetricsServer: Service {
 
     private func response(to request: HTTP1Request) async -> HTTP1Response {
         guard Self.paths.contains(String(request.path)) else {
-            return Self.text(.notFound, "here are only \(Self.paths.joined(separator: ", "))\n")
+            return Self.text(.notFound, "only \(Self.paths.joined(separator: ", ")) are served here\n")
         }
         guard request.method == .GET || request.method == .HEAD else {
             var response = Self.text(.methodNotAllowed, "only GET and HEAD are answered here\n")

@@ -59,7 +59,7 @@ enum OpenAPI {
     private static let dryRun = Parameter(name: "dryRun", note: "With All, nothing is stored.")
     private static let fieldValidation = Parameter(
         name: "fieldValidation",
-        note: "Strict refuses unknown fields of the metadata, Ignore passes them over, Warn does so with a warning. An unknown "
+        note: "Strict refuses unknown fields of the metadata, Ignore skips them, Warn skips them with a warning. An unknown "
             + "field of the spec is always an error.")
 
     private static func paths(version: Int) -> Mapping {

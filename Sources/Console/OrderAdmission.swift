@@ -50,11 +50,11 @@ extension ObjectReader {
     private func checkCluster(_ name: String, of order: some Order, for what: String, again: String) async throws {
         let cluster = try await self.cluster(name, of: order)
         if cluster.metadata.deletionTimestamp != nil {
-            throw StatusError.refused("\(name) is being deleted: there is no time for \(what) any more.")
+            throw StatusError.refused("\(name) is being deleted: it is too late for \(what).")
         }
         guard cluster.spec.paused else { return }
         throw StatusError.refused(
-            "\(name) is paused, so nothing is done to it. Were \(what) to wait, it would come when nobody expects it. "
+            "\(name) is paused, so nothing is done to it. If \(what) waited, it would run when nobody expects it. "
                 + "First quorate resume \(name), then \(again) \(name).")
     }
 }

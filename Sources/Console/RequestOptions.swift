@@ -82,7 +82,7 @@ private func oneOf(_ words: String...) -> @Sendable (String) -> String? {
 }
 
 @Sendable private func number(_ text: String) -> String? {
-    (Int64(text) ?? -1) >= 0 ? nil : "is no number"
+    (Int64(text) ?? -1) >= 0 ? nil : "is not a number"
 }
 
 @Sendable private func managerComplaint(_ name: String) -> String? {
@@ -128,8 +128,9 @@ struct DeleteOptions: Sendable {
         case "propagationPolicy" where value.string == "Background" || value.string == "Foreground": return
         case "propagationPolicy" where value.string == "Orphan", "orphanDependents" where value.bool == true:
             throw .badRequest(
-                "\(name): nothing is left behind of what is deleted, and nothing was done: of a cluster, spec.deletionPolicy "
-                    + "says what becomes of its data")
+                "\(name): dependents cannot be orphaned, and nothing was done: spec.deletionPolicy says what becomes of a "
+                    + "cluster's data"
+            )
         case "orphanDependents" where value.bool == false: return
         case "ignoreStoreReadErrorWithClusterBreakingPotential" where value.bool == false: return
         case "preconditions": try self.read(preconditions: value)

@@ -207,7 +207,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     /// `{"name": "alice", "publicKey": "-----BEGIN PUBLIC KEY-----…"}`. The private key never comes here.
     private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
         guard let certify = self.certify else { throw StatusError.unknownPath(request.target) }
-        if try request.isDryRun() { throw StatusError.badRequest("a certificate is issued or it is not: leave out dryRun") }
+        if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate has no dry run: leave out dryRun") }
         let body = try request.document()
         guard let name = body["name"]?.string, !name.isEmpty, let key = body["publicKey"]?.string else {
             throw StatusError.badRequest("the body must have a name and a publicKey")

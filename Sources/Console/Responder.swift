@@ -84,7 +84,7 @@ final class Responder: Sendable {
         for (one, other) in zip(shown.utf8, key.utf8) { difference |= one ^ other }
         guard difference == 0 else {
             throw StatusError(
-                403, "Forbidden", "this API is for those who can read its key: quorate --kubernetes, or kubectl quorate, does")
+                403, "Forbidden", "this API needs its key: quorate --kubernetes and kubectl quorate read it for you")
         }
     }
 

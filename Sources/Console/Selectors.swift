@@ -27,13 +27,13 @@ struct Selector: Sendable {
         for term in Self.terms(request.query["fieldSelector"]) {
             let test = try Self.fieldTest(term)
             guard hasField(test.path) else {
-                throw .badRequest("fieldSelector: \(quoted(test.path.joined(separator: "."))) is no field to select by")
+                throw .badRequest("fieldSelector: \(quoted(test.path.joined(separator: "."))) is not a field to select by")
             }
             self.tests.append(test)
         }
         for term in Self.terms(request.query["labelSelector"]) { self.tests.append(try Self.labelTest(term)) }
         if let regarding = request.query["regarding"] {
-            guard hasField(["regarding"]) else { throw .badRequest("regarding: events alone are about something") }
+            guard hasField(["regarding"]) else { throw .badRequest("regarding: only events have this field") }
             self.tests.append(Test(path: ["regarding"], relation: .either([regarding]), isField: true))
         }
     }

@@ -174,7 +174,7 @@ public actor SpecFiles {
         guard self.isFollowing else { return nil }
         if let problem = self.problems[identity] { return problem }
         let unplaced = self.folder.unplaced.sorted { $0.key < $1.key }.first?.value.first
-        return unplaced.map { "it may be in a file of which not all can be read: \($0)" }
+        return unplaced.map { "it may be in a file that cannot be read whole: \($0)" }
     }
 
     // MARK: Telling
@@ -193,8 +193,8 @@ public actor SpecFiles {
         case .leftOut:
             self.log.warning(
                 """
-                \(subject) is not made: it was deleted, or done, since \(file) said so. \
-                It is made once the file says something else, or with: quorate apply -f \(documents.first?.file ?? "FILE")
+                \(subject) is not made again: it was deleted or finished after \(file) was read. Change the file to make it, \
+                or run: quorate apply -f \(documents.first?.file ?? "FILE")
                 """)
         case .nothing, .postponed: break
         }

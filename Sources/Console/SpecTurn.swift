@@ -73,11 +73,11 @@ struct SpecTurn<Object: AdmittedResource> {
             others.allSatisfy({ $0.resource != nil && question.record.knows($0.statement) })
         {
             let message =
-                "\(subject). Only \(own[0].file) is followed, since the other says what that said before: "
+                "\(subject). Only \(own[0].file) is used, since the other is an earlier version of it: "
                 + "remove the copy, or move it elsewhere."
             return (own[0], SpecFileNote.Problem(reason: "Duplicate", message: message))
         }
-        let message = "\(subject). Neither is followed, and what runs stays as it is: keep one of them."
+        let message = "\(subject). Neither is used, and nothing changes: keep one of them."
         return (nil, SpecFileNote.Problem(reason: "Duplicate", message: message))
     }
 

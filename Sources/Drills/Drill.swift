@@ -107,7 +107,7 @@ public struct Drill: Sendable {
             guard report.recovery != nil else {
                 let skipped = self.spec.steps.dropFirst(reports.count).map(\.rawValue)
                 if !skipped.isEmpty {
-                    notes.append("Not held, since the cluster did not recover: \(skipped.joined(separator: ", ")).")
+                    notes.append("Skipped, since the cluster did not recover: \(skipped.joined(separator: ", ")).")
                 }
                 break
             }

@@ -5,15 +5,15 @@ extension DrillScenario {
     public var explanation: String {
         switch self {
         case .scaleUp: "The spec asks for two more members. They join as learners, catch up, and are promoted."
-        case .scaleDown: "The spec asks for two members less, down to one. The leader hands over before it goes."
+        case .scaleDown: "The spec asks for two fewer members, down to one. The leader hands over before it goes."
         case .memberLoss:
             "All members are killed at once, as when their machine loses power; then each in turn, the leader first. The "
                 + "controller starts them again."
         case .leaderLoss: "The leader is killed without warning. The others elect a new one."
         case .diskLoss: "The leader is killed and its disk is lost. The controller replaces it."
         case .quorumLoss:
-            "Members lose their disks at once, as many as cost the quorum; the leader's stays. The cluster is restored from "
-                + "what is left, as after quorate restore --approve."
+            "Enough members to cost the quorum lose their disks at once; the leader keeps its disk. The cluster is restored "
+                + "from what is left, as after quorate restore --approve."
         case .restore: "Somebody deletes keys by mistake. The cluster goes back to the moment before that."
         case .fullDisk: "Writes fill a member's database up to its quota (NOSPACE). The controller makes room."
         case .slowDisk: "The leader stands still for 200 ms, again and again for 10 s, as with a disk that syncs slowly."

@@ -70,7 +70,7 @@ public final class EmbeddedStore: Sendable {
         try await self.ask { .propose(operation, $0) }
     }
 
-    private static let wrongAnswer = EtcdError(.internal, "the store gave the answer to another kind of request")
+    private static let wrongAnswer = EtcdError(.internal, "the store answered a different kind of request")
 }
 
 extension EtcdError {

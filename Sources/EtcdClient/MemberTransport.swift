@@ -68,7 +68,7 @@ final class MemberTransport: Sendable {
     /// Why the server was refused, or refused this client, when that is what an error is about.
     func refusal(_ error: any Error) -> String? {
         guard let security else { return nil }
-        if let refusal = security.lastRefusal { return "the server is not believed: \(refusal)" }
+        if let refusal = security.lastRefusal { return "the server is not trusted: \(refusal)" }
         return HandshakeFailure.reason(error) ?? (error as? RPCError)?.cause.flatMap { HandshakeFailure.reason($0) }
     }
 

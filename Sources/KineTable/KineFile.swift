@@ -48,8 +48,9 @@ public struct KineFile: Sendable, Hashable {
         if before[1] == nil, hasIndex {
             throw KineTableError(
                 .damaged, self.path,
-                "\(self.log) is missing, and has what was written last: \(self.index) says that it was there; put it beside "
-                    + "the file")
+                "\(self.log) is missing, and holds the latest writes: \(self.index) shows that it existed; put it beside the "
+                    + "file"
+            )
         }
         let total = before.reduce(0) { $0 + ($1?.size ?? 0) }
         var done: Int64 = 0
@@ -69,7 +70,7 @@ public struct KineFile: Sendable, Hashable {
         // Format: SQLite, "Database File Format", 1.3.3: the version of those who read it, 2 with a log.
         let version = try KineTableError.onDisk { () throws(DiskError) in try Self.beginning(of: self.path, 20, disk).last }
         guard before[1] == nil, version == 2 else { return [] }
-        return ["there is no \(self.log): that is right where K3s has closed the file; else what was written last is missing"]
+        return ["there is no \(self.log): that is fine if K3s closed the file; otherwise the latest writes are missing"]
     }
 
     private func look(_ disk: any Disk) throws(KineTableError) -> [FileInfo?] {

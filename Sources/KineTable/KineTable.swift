@@ -55,13 +55,14 @@ public final class KineTable {
         guard tables.contains("kine") else {
             let others = tables.isEmpty ? "it has none" : "it has \(tables.prefix(8).joined(separator: ", "))"
             throw KineTableError(
-                .otherSchema, source, "this SQLite file has no table kine, in which K3s keeps what it has: \(others)")
+                .otherSchema, source, "this SQLite file has no table kine, in which K3s keeps its objects: \(others)")
         }
         let present = Set(try file.texts("SELECT name FROM pragma_table_info('kine')"))
         let missing = Self.columns.split(separator: ", ").map(String.init).filter { !present.contains($0) }
         guard missing.isEmpty else {
             throw KineTableError(
-                .otherSchema, source, "its table kine is another than kine's: it has no \(missing.joined(separator: ", "))")
+                .otherSchema, source,
+                "its table kine does not have kine's columns: it has no \(missing.joined(separator: ", "))")
         }
         let problems = try file.texts("PRAGMA quick_check('kine')")
         guard problems == ["ok"] else {

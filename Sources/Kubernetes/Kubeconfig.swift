@@ -124,7 +124,7 @@ struct Kubeconfig {
     private func source(_ entry: Entry, _ name: String) throws(KubernetesError) -> Credentials.Source? {
         if let data = entry.node["\(name)-data"]?.string, !data.isEmpty {
             guard let bytes = Base64.decode(data.utf8.filter { $0 > 0x20 }) else {
-                throw self.fault("\(name)-data is no base64")
+                throw self.fault("\(name)-data is not base64")
             }
             return .text(String(decoding: bytes, as: UTF8.self))
         }

@@ -93,7 +93,8 @@ public final class KubernetesClient: Sendable {
         _ kind: KubernetesKind, _ namespace: String?, _ name: String, uid: String
     ) async throws(KubernetesError) {
         guard !uid.isEmpty else {
-            throw KubernetesError(.invalid, "\(kind.kind) \(name) is not deleted without its uid, so that no other is hit")
+            throw KubernetesError(
+                .invalid, "\(kind.kind) \(name) is not deleted without its uid, since another object may have its name")
         }
         let options: Node = .mapping([
             "apiVersion": "v1", "kind": "DeleteOptions", "preconditions": .mapping(["uid": .string(uid)]),
@@ -167,7 +168,7 @@ public final class KubernetesClient: Sendable {
     private static func object(_ answer: KubernetesAnswer) throws(KubernetesError) -> Node {
         guard (200..<300).contains(answer.status) else { throw KubernetesError(answer) }
         do { return try Node.read(json: answer.body, limits: .kubernetes) } catch {
-            throw KubernetesError(.other, "the API server's answer is no JSON: \(error)")
+            throw KubernetesError(.other, "the API server's answer is not JSON: \(error)")
         }
     }
 

@@ -44,7 +44,7 @@ public struct KubernetesLease: Sendable {
                 if let held = try await self.campaign(&record, highest) {
                     self.log("leads, term \(held.term)")
                     await self.serve(held, record, lead)
-                    self.log("leads no more, term \(held.term)")
+                    self.log("no longer leads, term \(held.term)")
                 }
                 lastWords = ""
             } catch {

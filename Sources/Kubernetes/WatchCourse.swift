@@ -47,7 +47,7 @@ struct WatchCourse: Sendable {
         guard self.failure == nil, !line.isEmpty else { return nil }
         let event: Node
         do { event = try Node.read(json: line, limits: .kubernetes) } catch {
-            self.failure = KubernetesError(.other, "an event of a watch is no JSON: \(error)")
+            self.failure = KubernetesError(.other, "an event of a watch is not JSON: \(error)")
             return nil
         }
         guard let type = event["type"]?.string, let object = event["object"] else {

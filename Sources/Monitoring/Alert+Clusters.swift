@@ -68,7 +68,7 @@ extension Alert {
             advice: "Give the controller the password of etcd's root.", part: "AuthenticationRequired"),
         Alert(
             "EtcdCertificateExpiry", Self.holds("CertificateExpiry", "true"), minutes: 5, .warning,
-            "A certificate ends soon, or has ended.",
+            "A certificate expires soon, or has expired.",
             advice: "Put a new one into the file that the condition names, or see what keeps the controller from issuing one.",
             part: "CertificateExpiry"),
     ]

@@ -41,7 +41,8 @@ extension Alert {
             "(\(Self.quotaUsed) > 0.95 or \(Self.quotaUsed) "
                 + "and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes)",
             minutes: 10,
-            "The database of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota, and soon all of it."),
+            "The database of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota, and will soon reach it."
+        ),
     ]
 
     /// What only members know. It speaks while a controller acts, too.

@@ -68,7 +68,7 @@ extension Panel {
             Panel(
                 "Volume used", as: .stat, unit: "percentunit",
                 levels: [Level(0, "green"), Level(0.8, "orange"), Level(0.95, "red")],
-                "Of the fullest one that a member's data is on.",
+                "Of the fullest volume with a member's data.",
                 [
                     Query(
                         "max(1 - \(Self.of("quorate_member_volume_free_bytes")) / "
@@ -82,7 +82,7 @@ extension Panel {
                 [Query("\(Self.of("quorate_cluster_certificate_expiry_timestamp_seconds")) - time()", "")]),
             Panel(
                 "Controller", as: .stat, levels: [Level(0, "red", "none acts"), Level(1, "green", "acts")], none: "none acts",
-                "Without one, what stands here is not known, and nobody replaces members or takes snapshots.",
+                "Without one, these figures are unknown, and nobody replaces members or takes snapshots.",
                 [Query("max(quorate_leader)", "")]),
         ])
 
@@ -132,15 +132,15 @@ extension Panel {
         [
             Panel(
                 "fsync of the log, p99", unit: "s", limit: 0.1,
-                "How long members take to make their log durable, but for the slowest hundredth. Every write waits for it.",
+                "How long members take to make their log durable, at the 99th percentile. Every write waits for it.",
                 [Query(Self.slowest("quorate_member_wal_fsync_duration_seconds"))]),
             Panel(
                 "Commits of the database, p99", unit: "s", limit: 0.25,
-                "How long members take to write their database to disk, but for the slowest hundredth.",
+                "How long members take to write their database to disk, at the 99th percentile.",
                 [Query(Self.slowest("quorate_member_backend_commit_duration_seconds"))]),
             Panel(
                 "Round trips, p99", unit: "s", limit: 0.15,
-                "How long messages take to a peer and back, but for the slowest hundredth: the mean over a member's peers. One "
+                "How long messages take to a peer and back, at the 99th percentile: the mean over a member's peers. One "
                     + "whose network is slow lies above the others; two with a slow link between them lie together.",
                 [
                     // Without those of former peers, to whom nothing is sent.
@@ -166,7 +166,7 @@ extension Panel {
                 "Slow applies a minute", limit: 30, "Requests that took longer than 100 ms to carry out.",
                 [Query(Self.aMinute("quorate_member_slow_apply_total"))]),
             Panel(
-                "Slow reads a minute", "Linearizable reads that waited long for the leader's word.",
+                "Slow reads a minute", "Linearizable reads that waited long for the leader to confirm them.",
                 [Query(Self.aMinute("quorate_member_slow_read_indexes_total"))]),
             Panel(
                 "Writes that wait", limit: 1000, "Proposals that a majority has not stored yet.",

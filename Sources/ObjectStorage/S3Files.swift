@@ -38,7 +38,7 @@ public final class S3Files: BackupFiles {
     /// The whole name of a file in the bucket.
     func key(_ name: String) throws(BackupError) -> String {
         guard isFileName(name) else {
-            throw BackupError(.refused, "\(self.uri): \(name.debugDescription) is no file's name")
+            throw BackupError(.refused, "\(self.uri): \(name.debugDescription) is not a file's name")
         }
         return self.client.place.key(name)
     }
@@ -111,7 +111,7 @@ public final class S3Files: BackupFiles {
         answer = try self.client.call(request, accepting: ["NoSuchKey"])
         if answer.code == "NoSuchKey" { return nil }
         guard let size = answer.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
-            throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store does not tell the size")
+            throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store's answer has no size")
         }
         return try self.file(name, size, answer)
     }
@@ -119,7 +119,7 @@ public final class S3Files: BackupFiles {
     /// What an answer says of a file.
     func file(_ name: String, _ size: Int64, _ answer: StoreAnswer) throws(BackupError) -> BackupFile {
         guard let tag = answer.tag ?? answer.document?["ETag"].map(unquoted), !tag.isEmpty else {
-            throw BackupError(.unavailable, "\(self.uri)/\(name): the store does not tell the ETag")
+            throw BackupError(.unavailable, "\(self.uri)/\(name): the store's answer has no ETag")
         }
         let modified = answer.headers["last-modified"].flatMap { Timestamp(httpDate: $0) } ?? answer.date ?? self.client.now
         return BackupFile(name: name, size: size, modified: modified.wholeSeconds, tag: tag)

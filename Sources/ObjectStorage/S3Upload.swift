@@ -82,7 +82,7 @@ final class S3Upload: BackupUpload {
         request.hashes = hashes
         let answer = try client.call(request)
         guard let tag = answer.headers["etag"] else {
-            throw BackupError(.unavailable, "\(client.uri(request.key)): \(request.action): the store does not tell the ETag")
+            throw BackupError(.unavailable, "\(client.uri(request.key)): \(request.action): the store's answer has no ETag")
         }
         return Part(number: number, tag: tag, content: .init(size: body.count, sha256: hashes.sha256))
     }
@@ -106,7 +106,7 @@ final class S3Upload: BackupUpload {
         request.query = [("uploads", "")]
         let answer = try self.client.call(request)
         guard let id = answer.document?["UploadId"], !id.isEmpty else {
-            throw BackupError(.unavailable, "\(self.client.uri(self.key)): the store begins no upload")
+            throw BackupError(.unavailable, "\(self.client.uri(self.key)): the store did not begin the upload")
         }
         return id
     }

@@ -177,7 +177,7 @@ enum BackupAccount {
         if draft.spec.paused {
             report.notes.append("the cluster is paused: no snapshots are taken, and none are removed")
         } else if backup.suspend {
-            report.notes.append("spec.backup.suspend is true: the schedule rests")
+            report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
         } else if backup.schedule == nil {
             report.notes.append("spec.backup.schedule is missing: snapshots are taken by hand only")
         }

@@ -311,7 +311,7 @@ public final class ClusterReconciler: Sendable {
         case .clearRemoved(let data):
             EventDraft(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.words).")
         case .changeAuthority(let id):
-            EventDraft(.normal, "AuthorityChanged", "Certificates are by the authority \(id) from now on.")
+            EventDraft(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
         case .issueCertificates(let members, _):
             EventDraft(.normal, "CertificatesIssued", "\(members.joined(separator: ", ")) got new certificates.")
         case .enableAuthentication:

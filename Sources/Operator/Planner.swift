@@ -54,7 +54,7 @@ public enum Planner {
         case "SpecRejected": "Its spec file is refused, and nothing of it is in this plan."
         case "NotRead": "Its spec file has changed since, and is not read yet."
         case "Duplicate": "More than one spec file has the cluster."
-        default: "Its spec file says otherwise."
+        default: "Its spec file differs from its current spec."
         }
     }
 
@@ -62,7 +62,7 @@ public enum Planner {
         if steps.isEmpty {
             return blocked.isEmpty
                 ? isAsFile
-                    ? "Nothing to do: the cluster is as its spec says." : "Nothing to do for the spec that the cluster has."
+                    ? "Nothing to do: the cluster is as its spec says." : "Nothing to do for the cluster's current spec."
                 : "Nothing can be done now: \(blocked[0].action) is blocked (\(blocked[0].reason))."
         }
         let worst = steps.map(\.risk).max { $0.rank < $1.rank } ?? .none

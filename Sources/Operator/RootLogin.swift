@@ -57,7 +57,7 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
         }
         guard refusal == nil, let text = String(validating: bytes, as: UTF8.self) else {
             throw ActionError(
-                action: "Password", reason: "BadPassword", message: "\(place) \(refusal ?? "is no text in UTF-8")")
+                action: "Password", reason: "BadPassword", message: "\(place) \(refusal ?? "is not UTF-8 text")")
         }
         return text
     }

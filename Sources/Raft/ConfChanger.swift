@@ -183,7 +183,7 @@ struct ConfChanger {
         }
         guard Set(state.votersOutgoing).isSuperset(of: state.learnersNext),
             Set(state.voters).isDisjoint(with: state.learnersNext)
-        else { throw ConfChangeRefused("a learner to be among \(state.learnersNext) is not leaving the voters") }
+        else { throw ConfChangeRefused("a future learner among \(state.learnersNext) is not leaving the voters") }
         if state.votersOutgoing.isEmpty, state.autoLeave {
             throw ConfChangeRefused("it is to be left automatically, but is not joint")
         }

@@ -83,7 +83,7 @@ extension RaftNode {
             return entry.kind == .confChangeV2
                 ? try ConfChangeV2(decoding: entry.data) : ConfChangeV2(try ConfChange(decoding: entry.data))
         } catch {
-            throw RaftRefusal(.impossible("a configuration change that is none: \(error)"))
+            throw RaftRefusal(.impossible("an invalid configuration change: \(error)"))
         }
     }
 

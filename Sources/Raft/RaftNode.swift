@@ -76,7 +76,7 @@ public struct RaftNode {
         do {
             self.tracker = try ConfChanger(tracker: self.tracker, lastIndex: self.log.lastIndex).restoring(confState)
         } catch {
-            throw RaftRefusal(.impossible("the stored configuration is none: \(error.reason)"))
+            throw RaftRefusal(.impossible("the stored configuration is invalid: \(error.reason)"))
         }
         // What was applied, or is in a snapshot, was committed, whether or not the commit index was stored in time.
         let (commit, last) = (max(hardState.commit, configuration.applied), self.log.lastIndex)

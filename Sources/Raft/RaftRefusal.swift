@@ -14,7 +14,7 @@ public struct RaftRefusal: Error, Hashable, CustomStringConvertible {
         case .tooMuchUncommitted: "proposal dropped: too much is not committed yet; try again later"
         case .removed: "proposal dropped: the leader is no longer a member"
         case .localMessage: "message refused: of a kind that members do not send each other"
-        case .unknownPeer: "message refused: an answer from someone who is no member"
+        case .unknownPeer: "message refused: an answer from outside the cluster"
         case .lostLog(let commit, let last):
             "the leader says that this member has had the entries up to \(commit), but its log ends at \(last)"
         case .impossible(let what): "message refused: \(what)"

@@ -76,7 +76,7 @@ extension RaftNode {
         do {
             _ = try ConfChanger(tracker: self.tracker, lastIndex: 0).restoring(metadata.confState)
         } catch {
-            throw RaftRefusal(.impossible("a snapshot with a configuration that is none: \(error.reason)"))
+            throw RaftRefusal(.impossible("a snapshot with an invalid configuration: \(error.reason)"))
         }
     }
 
@@ -99,7 +99,7 @@ extension RaftNode {
             self.uncommittedBytes -= min(self.uncommittedBytes, message.entries.payloadSize)
             self.receiveHeldSnapshot()
         case .proposal:
-            guard !message.entries.isEmpty else { throw RaftRefusal(.impossible("a proposal of nothing")) }
+            guard !message.entries.isEmpty else { throw RaftRefusal(.impossible("an empty proposal")) }
             try self.propose(message.entries, from: message.from)
         default:
             switch self.role {

@@ -73,7 +73,7 @@ struct KeyRows {
                 }
             }
         } catch {
-            throw BoltError(file: self.file, offset: entry.valueOffset, what: "this row is no key and value: \(error)")
+            throw BoltError(file: self.file, offset: entry.valueOffset, what: "this row is not a key and value: \(error)")
         }
         return row
     }

@@ -67,11 +67,11 @@ struct Revision {
         let start = bytes.startIndex
         guard bytes.count == 17 || bytes.count == 18 && bytes[start + 17] == UInt8(ascii: "t"),
             bytes[start + 8] == UInt8(ascii: "_")
-        else { throw BoltError(file: file, offset: offset, what: "this is not written as a revision is") }
+        else { throw BoltError(file: file, offset: offset, what: "this is not a valid revision") }
         let main = bytes[start..<start + 8].reduce(0 as UInt64) { $0 << 8 | UInt64($1) }
         let sub = bytes[start + 9..<start + 17].reduce(0 as UInt64) { $0 << 8 | UInt64($1) }
         guard main <= UInt64(Int64.max), sub <= UInt64(Int64.max) else {
-            throw BoltError(file: file, offset: offset, what: "revision \(main).\(sub) is negative to etcd")
+            throw BoltError(file: file, offset: offset, what: "etcd would read revision \(main).\(sub) as negative")
         }
         self.main = Int64(main)
         self.sub = Int64(sub)

@@ -45,7 +45,7 @@ public struct StoppedMember {
     public init(_ directory: String, disk: any Disk) throws(RecoveryError) {
         let source = try RecoverySource.open(directory, disk: disk)
         guard let database = source.database, let wal = source.log, let snap = source.snap else {
-            throw RecoveryError(.notFound, directory, "this is no whole data directory: it lacks the database or the log")
+            throw RecoveryError(.notFound, directory, "this is not a whole data directory: it lacks the database or the log")
         }
         self.disk = disk
         self.database = database

@@ -32,7 +32,7 @@ public struct ClusterRecord: Sendable, Hashable, Codable {
         self = try JSONDecoder().decode(ClusterRecord.self, from: Data(bytes))
         // The next term is higher, and is a time too.
         guard (0..<1 << 60).contains(self.term) else {
-            throw RuntimeError(.other, "\(Self.fileName) has the term \(self.term), which is no time in microseconds")
+            throw RuntimeError(.other, "\(Self.fileName) has the term \(self.term), which is not a time in microseconds")
         }
     }
 

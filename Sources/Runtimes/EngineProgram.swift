@@ -97,8 +97,8 @@ extension EngineChoice {
         case (.native, "3.5"), (.native, "3.6"):
             return RuntimeError(
                 .engineMissing,
-                "no quorate to run members of etcd \(isLevel) with\(seen): put it back to \(native ?? "where it was"), or set "
-                    + "spec.engine.binaryDirectory to the directory that holds it")
+                "found no quorate to run members of etcd \(isLevel) with\(seen): put it back to \(native ?? "where it was"), "
+                    + "or set spec.engine.binaryDirectory to the directory that holds it")
         case (.native, _):
             return RuntimeError(
                 .engineMissing,

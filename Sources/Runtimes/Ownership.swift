@@ -36,7 +36,9 @@ extension ClusterPlace {
             if owner.uid == nil, owner.cluster == self.key { return .unmarked }
             return .foreign(owner.uid == nil ? "was kept when \(owner.cluster) was deleted" : "is of cluster \(owner.cluster)")
         }
-        guard self.names(record.name) else { return .foreign("bears no mark, and not the name of a member of \(self.name)") }
+        guard self.names(record.name) else {
+            return .foreign("has no owner's mark, and is not named like a member of \(self.name)")
+        }
         switch try contents() {
         // It is empty, so nothing is lost if it belongs to another.
         case .empty: return .unmarked
@@ -44,7 +46,7 @@ extension ClusterPlace {
         case .cluster, .unknown:
             // A restore that an earlier controller began.
             if let token = record.origin?.token, token == self.token { return .unmarked }
-            return .foreign("bears no mark, and its data is not known to be of \(self.key)")
+            return .foreign("has no owner's mark, and its data is not known to belong to \(self.key)")
         }
     }
 }

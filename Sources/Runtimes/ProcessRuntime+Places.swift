@@ -31,7 +31,7 @@ extension ProcessRuntime {
         for member: String, in directory: MemberDirectory, of cluster: ClusterPlace, _ security: MemberSecurity?
     ) throws(RuntimeError) -> MemberRecord {
         guard try self.processes(on: [directory.data]).isEmpty else {
-            throw RuntimeError(.refused, "a process runs on \(directory.data), which is no member's place")
+            throw RuntimeError(.refused, "a process runs on \(directory.data), which is not a member's place")
         }
         // Data without a place is of unknown origin. It is kept, but not under this member's name.
         if try !directory.isEmpty(on: self.disk) {

@@ -153,7 +153,7 @@ extension ProcessRuntime {
         guard let registry = self.registry else { throw RuntimeError(.refused, "in a pod there is no process to take over") }
         // It may have ended meanwhile, and another may have its number.
         guard let (now, command) = found, now.dataDirectory == process.dataDirectory, now.clusterID == process.clusterID
-        else { throw RuntimeError(.refused, "\(process.name) does not run any more as it was found: look again") }
+        else { throw RuntimeError(.refused, "\(process.name) has changed or exited since it was found: look again") }
         guard let client = now.clientURLs.first.flatMap({ MemberAddress($0) }),
             let peer = now.peerURLs.first.flatMap({ MemberAddress($0) })
         else { throw RuntimeError(.refused, "\(process.name) has no URL") }
@@ -242,7 +242,8 @@ extension FoundCommand {
         if let restarter { return restarter.obstacle(to: self.name) }
         guard directory != nil else { return Restarter.container(isPod: false).obstacle(to: self.name) }
         if let file = self.unreadFile {
-            return "\(file), by which \(self.name) is configured, could not be read as a setting a line: start it with flags"
+            return
+                "\(file), by which \(self.name) is configured, could not be read as one setting per line: start it with flags"
         }
         if let log = self.settings["wal-dir"] {
             return "\(self.name) has its log apart from its data, in \(log): replace the members one by one instead, without "
@@ -252,7 +253,9 @@ extension FoundCommand {
             return "\(self.name) makes certificates for itself (--auto-tls), which nobody can check: give it files first"
         }
         if self.settings["client-cert-allowed-cn"] != nil {
-            return "\(self.name) lets in clients by client-cert-allowed-cn, which no flag has: take it out of its file first"
+            return
+                "\(self.name) lets in clients by client-cert-allowed-cn, for which there is no flag: take it out of its file "
+                + "first"
         }
         return nil
     }

@@ -19,7 +19,7 @@ public enum SubProgram {
             output: .file(log))
         let pid = try command.spawn()
         // A child keeps its number until it is reaped, so this is the right process.
-        guard let process = try ProcessHandle(pid) else { throw RuntimeError(.other, "\(program) was reaped by another") }
+        guard let process = try ProcessHandle(pid) else { throw RuntimeError(.other, "\(program) was reaped elsewhere") }
         while !process.hasEnded {
             do {
                 try await clock.sleep(for: .milliseconds(100))

@@ -28,7 +28,7 @@ extension ProcessRuntime {
             program: program, arguments: arguments, environment: environment, directory: "/", output: .descriptor(output))
         let pid = try command.spawn()
         // A child keeps its number until it is reaped, so this is the right process.
-        guard let process = try ProcessHandle(pid) else { throw RuntimeError(.other, "\(program) was reaped by another") }
+        guard let process = try ProcessHandle(pid) else { throw RuntimeError(.other, "\(program) was reaped elsewhere") }
         let deadline = self.clock.uptime() + timeLimit
         var failure: RuntimeError?
         while !process.hasEnded {

@@ -59,7 +59,9 @@ public struct KeyHasher: Sendable {
             guard let id = RowID(key) else { throw .damaged(.key, [UInt8](bytesOf: key), "is no revision") }
             if id.main <= self.compacted {
                 if id.isTombstone, id.main == self.compacted { return true }
-                guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
+                guard let fields = RowFields(value) else {
+                    throw .damaged(.key, id.bytes, "has a value that is not a KeyValue")
+                }
                 guard self.index[Key(fields.key)]?.at(keptAt) == id else { return true }
             }
             hash = CRC32C.checksum(value, continuing: CRC32C.checksum(key, continuing: hash))

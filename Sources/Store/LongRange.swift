@@ -79,7 +79,7 @@ public struct LongRange: Sendable {
         for (id, place) in zip(self.selection.found, rows.places) {
             var kv: KeyValue?
             rows.withBytes(at: place) { kv = self.decode($0, of: id) }
-            guard let kv else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
+            guard let kv else { throw .damaged(.key, id.bytes, "has a value that is not a KeyValue") }
             kvs.append(kv)
         }
         let order = self.request.arrange(kvs)

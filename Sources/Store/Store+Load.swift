@@ -21,9 +21,9 @@ extension Store {
         var index = SortedMap<Key, History>()
         try self.backend.forEach(in: .key, from: [], to: nil) { (key, value) throws(StoreError) in
             guard let id = RowID(key), last.map({ $0.precedes(id) }) != false else {
-                throw .damaged(.key, [UInt8](bytesOf: key), "is no revision after the one before it")
+                throw .damaged(.key, [UInt8](bytesOf: key), "is not a revision after the one before it")
             }
-            guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
+            guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is not a KeyValue") }
             last = id
             let name = Key(fields.key)
             let current =

@@ -99,7 +99,7 @@ extension Store {
             if id.isTombstone { kv.modRevision = id.main }
             return kv
         } catch {
-            throw .damaged(.key, id.bytes, "has a value that is no KeyValue: \(error)")
+            throw .damaged(.key, id.bytes, "has a value that is not a KeyValue: \(error)")
         }
     }
 }

@@ -210,7 +210,7 @@ extension Store {
             guard let id = RowID(key) else { throw .damaged(.key, [UInt8](bytesOf: key), "is no revision") }
             guard turn.goesOn(with: id) else { return false }
             guard watcher.wants(id) else { return true }
-            guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is no KeyValue") }
+            guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is not a KeyValue") }
             let name = Key(fields.key)
             guard range.contains(name), self.isKept(id, of: name) else { return true }
             turn.add(Row(id: id, kv: try self.decode([UInt8](bytesOf: value), of: id)))

@@ -50,7 +50,7 @@ struct LogBuilder {
             guard let start, snapshot.index == start.index else { return }
             guard snapshot.term == start.term else {
                 throw item.error(
-                    .snapshotNotFound, directory, "the log's snapshot at index \(start.index) is of another term")
+                    .snapshotNotFound, directory, "the log's snapshot at index \(start.index) has a different term")
             }
             self.hasStart = true
         }

@@ -128,7 +128,7 @@ public struct LogCursor: Sendable {
     private mutating func check(_ kind: WALRecord.Kind, _ record: Frame.Record, at offset: Int) throws(WALError) {
         switch self.recordsOfSegment {
         case 0 where kind != .crc, 1 where kind != .metadata:
-            throw self.fail(.corrupt, offset, "the segment does not begin as segments do")
+            throw self.fail(.corrupt, offset, "the segment has no valid header")
         default: break
         }
         guard kind == .metadata, let bytes = self.window?.bytes else { return }
@@ -179,7 +179,7 @@ public struct LogCursor: Sendable {
         let hasOtherStart = self.current > 0 && self.recordsOfSegment == 0 && self.crc != nil
         return hasOtherStart
             ? "the segment does not begin with the checksum that the one before it ends with"
-            : "the segment does not begin as segments do"
+            : "the segment has no valid header"
     }
 
     private mutating func fail(_ code: WALError.Code, _ offset: Int, _ message: String) -> WALError {

@@ -19,7 +19,7 @@ enum Tail: Equatable {
         } else if Self.isWholeButForLength(bytes, at: offset, crc: crc) {
             self = .rotten("the record's length is damaged")
         } else if later.proveDurable {
-            self = .rotten("the record is damaged, and a later batch follows: its own was durable before that was written")
+            self = .rotten("the record is damaged, and was durable: a later batch follows it")
         } else if Self.hasLostSector(bytes, at: offset, before: later.first) {
             self = .torn
         } else if later.count == 0 {

@@ -104,7 +104,7 @@ public final class WriteAheadLog {
         }
         let contents = try builder.finish(cursor.place.file, at: cursor.place.offset)
         guard let window = cursor.window, let last = locked.last?.name, last.sequence < .max, contents.lastIndex < .max else {
-            throw WALError(.corrupt, directory, "the log has come to the last number there is")
+            throw WALError(.corrupt, directory, "the log has run out of numbers")
         }
         let log = WriteAheadLog(
             directory, disk, configuration, contents, locked, offset: Int64(cursor.offset), crc: cursor.crc ?? 0)

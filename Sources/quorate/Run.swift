@@ -46,7 +46,8 @@ struct Run: AsyncParsableCommand {
                 The default is a socket that only you can open: quorate.sock in $XDG_RUNTIME_DIR, in /run/quorate for root and \
                 services, or in /tmp/quorate-UID where the system has no such directory for you. A second controller needs an \
                 address of its own. With 127.0.0.1:PORT everybody on this machine can do what you can. An address that other \
-                machines reach needs the three TLS flags: then who shows a certificate by the authority of --client-ca-file can.
+                machines reach needs the three TLS flags: then anyone with a certificate from the authority of \
+                --client-ca-file can.
                 """, valueName: "address"))
     var listen: String?
 
@@ -55,7 +56,8 @@ struct Run: AsyncParsableCommand {
         help: ArgumentHelp(
             "Serve /metrics, /healthz, /livez and /readyz here too, and nothing else: 0.0.0.0:7303.",
             discussion: """
-                Without TLS, for Prometheus on other machines: who reaches this address sees figures and the names of clusters \
+                Without TLS, for Prometheus on other machines: anyone who reaches this address sees figures and the names of \
+                clusters \
                 and members, and can change nothing. With port 0 a free one is chosen; the log has it.
                 """, valueName: "address"))
     var metricsListen: String?
@@ -107,10 +109,10 @@ struct Run: AsyncParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "What the keys of certificate authorities are encrypted with.",
+            "The key that encrypts the keys of certificate authorities.",
             discussion: """
                 The default is secrets.key in --data-dir. It is made when it is first needed. Controllers that share a --store \
-                need the same file: copy it, and keep a copy where backups are not.
+                need the same file: copy it, and keep a copy apart from the backups.
                 """, valueName: "file"), completion: .file())
     var keyFile: String?
 

@@ -112,7 +112,7 @@ struct MachineRecordTests {
             // It cannot call the agent yet.
             let early = second.takeover(stores: [file])
             let remarks = try await early.take(try early.stored(), into: second.store)
-            #expect(remarks.count == 1 && remarks.first?.contains("its members are on a, which first join") == true)
+            #expect(remarks.count == 1 && remarks.first?.contains("its members are on a, which must first join") == true)
             try await TestAgent.run(in: directory.path, joining: second) {
                 var takeover = second.takeover(stores: [])
                 #expect(try await takeover.find().first?.obstacle?.contains("--new-authority") == true)

@@ -163,7 +163,7 @@ import Testing
         image.set(59, Image.leaf(59, []))
         #expect(try Self.use(image.bytes, seed: 1, "a knot"))
         image.set(3, Image.branch(3, [("0", 2)]))
-        #expect(try Self.use(image.bytes, seed: 1, "a circle"))
+        #expect(try Self.use(image.bytes, seed: 1, "a cycle"))
         // Inline pages in one another, more than anyone has use for.
         var value = Image.bucket(inline: [])
         for _ in 0..<30 { value = Image.bucket(inline: [Image.Element(key: "b", value: value, isBucket: true)]) }

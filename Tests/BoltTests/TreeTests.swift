@@ -86,7 +86,9 @@ import Testing
         Damage(what: "has no element", offset: 8 * page + 10) { $0.bytes[8 * page + 10] = 0 },
         Damage(what: "is in use twice", offset: 2 * page + 40) { $0.set(2, Image.branch(2, [("a", 3), ("m", 3), ("p", 5)])) },
         Damage(what: "is in use twice", offset: 2 * page + 24) { $0.set(2, Image.branch(2, [("a", 2), ("m", 4), ("p", 5)])) },
-        Damage(what: "page 12 is referred to, of 12 pages", offset: 2 * page + 24) { $0.bytes[2 * page + 24] = 12 },
+        Damage(what: "page 12 is referred to, but there are only 12 pages", offset: 2 * page + 24) {
+            $0.bytes[2 * page + 24] = 12
+        },
         Damage(what: "page 1 is referred to", offset: 2 * page + 24) { $0.bytes[2 * page + 24] = 1 },
         Damage(what: "both in use and free", offset: 10 * page + 16) { $0.bytes[10 * page + 16] = 8 },
         Damage(what: "neither in use nor free", offset: 9 * page) {

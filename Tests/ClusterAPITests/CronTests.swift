@@ -27,9 +27,9 @@ import Testing
         ("- * * * *", "minute must be 0-59"),
         ("? * * * *", "minute must be 0-59"), ("99999999999999999999 * * * *", "minute must be 0-59"),
         ("٣ * * * *", "minute must be 0-59"),
-        ("0 0 31 2 *", "never comes: no such month has such a day"),
-        ("0 0 30-31 FEB *", "never comes: no such month has such a day"),
-        ("0 0 31 4,6,9,11 *", "never comes: no such month has such a day"),
+        ("0 0 31 2 *", "never comes: none of these months has that day"),
+        ("0 0 30-31 FEB *", "never comes: none of these months has that day"),
+        ("0 0 31 4,6,9,11 *", "never comes: none of these months has that day"),
         ("@every 5m", "must be @hourly, @daily, @weekly, @monthly, @yearly, or five fields"),
         ("@reboot", "must be @hourly, @daily, @weekly, @monthly, @yearly, or five fields"),
     ])

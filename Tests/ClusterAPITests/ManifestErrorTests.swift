@@ -58,13 +58,12 @@ import YAML
         ("storage: {quota: 0}", "5:20: spec.storage.quota: 0: must be 1 or more"),
         (
             "storage: {quota: 2}",
-            "5:20: spec.storage.quota: 2: is 2 bytes, which the first writes fill: did you mean 2Gi? The least that makes "
-                + "sense is 16Mi"
+            "5:20: spec.storage.quota: 2: is 2 bytes, which the first writes fill: did you mean 2Gi? Give at least 16Mi"
         ),
         (
             "storage: {quota: 8192}",
-            "5:20: spec.storage.quota: 8192: is 8192 bytes, which the first writes fill: did you mean 8192Mi? The least that "
-                + "makes sense is 16Mi"
+            "5:20: spec.storage.quota: 8192: is 8192 bytes, which the first writes fill: did you mean 8192Mi? Give at least "
+                + "16Mi"
         ),
         (
             "storage: {quota: 2GB}",
@@ -179,8 +178,8 @@ import YAML
         ),
         (
             "runtime: {kubernetes: {}}\nbootstrap: {adopt: {endpoints: ['http://a:1'], passwordFile: x}}",
-            "6:14: spec.bootstrap: on Kubernetes a spec names no files of the operator: in bootstrap.adopt give clientSecret, "
-                + "authoritySecret and passwordSecret in place of client, authority and passwordFile"
+            "6:14: spec.bootstrap: on Kubernetes a spec cannot name the operator's files: in bootstrap.adopt give "
+                + "clientSecret, authoritySecret and passwordSecret in place of client, authority and passwordFile"
         ),
         (
             "bootstrap: {adopt: {endpoints: ['10.0.0.5:2379']}}",
@@ -220,7 +219,7 @@ import YAML
         ),
         (
             "bootstrap: {restore: {target: {beforeDelete: ''}}}",
-            #"5:48: spec.bootstrap.restore.target.beforeDelete: "": is no key"#
+            #"5:48: spec.bootstrap.restore.target.beforeDelete: "": is not a key"#
         ),
         (
             "bootstrap: {restore: {target: {beforedelete: /a}}}",
@@ -340,7 +339,7 @@ import YAML
             """)
         let bytes = Array(text.utf8)
         let reading = Manifest.read(bytes, file: "orders.yaml", knowsZone: { _ in false })
-        let verdict = "is no time zone of this machine: see /usr/share/zoneinfo"
+        let verdict = "is not a time zone of this machine: see /usr/share/zoneinfo"
         #expect(
             reading.errors.map(\.description) == [
                 #"orders.yaml:5:45: spec.backup.timeZone: "Europe/Berln": \#(verdict)"#,
@@ -389,7 +388,7 @@ import YAML
         ),
         (
             "storage: {quota: 8Mi}",
-            #"5:20: spec.storage.quota: "8Mi": is soon full, and the cluster read-only: the least that makes sense is 16Mi"#
+            #"5:20: spec.storage.quota: "8Mi": is soon full, and the cluster read-only: give at least 16Mi"#
         ),
         (
             "recovery: {quorumLoss: {mode: Automatic}}",
@@ -397,7 +396,7 @@ import YAML
         ),
         (
             "backup: {timeZone: UTC}",
-            #"5:22: spec.backup.timeZone: "UTC": says nothing without schedule"#
+            #"5:22: spec.backup.timeZone: "UTC": has no effect without schedule"#
         ),
     ])
     func warns(spec: String, expected: String) {

@@ -73,7 +73,7 @@ extension EndToEnd {
                 try await keys.delete("/orders/5")
                 let refused = try await Quorate.run(old, in: stage.path, server: stage.controller.url)
                 #expect(
-                    refused.exitCode == 3 && refused.text.contains("nothing was written: the list has keys now"),
+                    refused.exitCode == 3 && refused.text.contains("nothing was written: the list now has keys"),
                     "\(refused.text)")
                 // And less: a key that somebody writes stays as it is.
                 try await keys.put("/orders/23", [4])

@@ -152,7 +152,7 @@ struct MemberSettingFormsTests {
         #expect(
             settings.remarks == [
                 "without effect here: log-outputs, socket-options",
-                "no settings of etcd, and without effect: setting-of-a-later-release",
+                "not settings of etcd, and ignored: setting-of-a-later-release",
             ])
     }
 

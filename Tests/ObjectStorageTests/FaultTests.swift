@@ -147,7 +147,7 @@ import Testing
 
         self.store.change { state in for number in 3..<20 { state.faults[number] = .status(503, "SlowDown") } }
         let error = trouble { () throws(BackupError) in _ = try files.list("") }
-        #expect(error?.message == "s3://bucket: LIST: 503 SlowDown: the store at 127.0.0.1:9 has too much to do for now")
+        #expect(error?.message == "s3://bucket: LIST: 503 SlowDown: the store at 127.0.0.1:9 is overloaded")
         #expect(error?.code == .unavailable)
         #expect(self.store.state.withLock { $0.count } == 7)
     }

@@ -126,7 +126,7 @@ struct AccessTests {
             #expect(error.explanation.contains("etcd's users are on"))
         }
         for error in [
-            EtcdError(.unauthenticated, "the server is not believed", isUnsent: true), EtcdError(.unavailable, "no answer"),
+            EtcdError(.unauthenticated, "the server is not trusted", isUnsent: true), EtcdError(.unavailable, "no answer"),
             EtcdError(.unavailable, "connect: permission denied", isUnsent: true), EtcdError(.unknown, "user name is empty"),
         ] {
             #expect(!error.needsUser, "\(error)")

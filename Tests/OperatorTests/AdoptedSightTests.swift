@@ -47,7 +47,7 @@ struct AdoptedSightTests {
         old.state.withLock { $0.urls[3] = "http://localhost:2379" }
         let seen = try #require(await Self.hands(old).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
         #expect(seen.members.map { $0.status != nil } == [true, true, false])
-        #expect(seen.members[2].failure == "it can be reached at no client URL that is known")
+        #expect(seen.members[2].failure == "it answers at no known client URL")
         #expect(seen.members.map(\.isAsked) == [true, true, false])
         #expect(!old.state.withLock { $0.shown.keys.contains("http://localhost:2379") })
     }

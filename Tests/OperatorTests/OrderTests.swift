@@ -346,7 +346,7 @@ struct OrderTests {
         #expect(play.actions.isEmpty && play.model.movedAside.isEmpty)
         let blocked = play.status.blocked.first { $0.action == "Bootstrap" }
         #expect(blocked?.reason.contains("spec.bootstrap.restore cannot be done: there is no whole snapshot") == true)
-        #expect(blocked?.unblockedWhen.contains("what was kept of it") == true)
+        #expect(blocked?.unblockedWhen.contains("the data that was kept") == true)
     }
 
     @Test("Members that run are no leftovers: a controller that forgot them takes them back")

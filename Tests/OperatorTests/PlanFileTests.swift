@@ -28,7 +28,7 @@ struct PlanFileTests {
             #expect(plan.steps.isEmpty && plan.notes.isEmpty && plan.summary.contains("as its spec says"), "\(plan)")
         }
         let other = Self.plan(try Self.note(replicas: 5))
-        #expect(other.steps.isEmpty && other.summary.hasSuffix("Its spec file says otherwise."), "\(other)")
+        #expect(other.steps.isEmpty && other.summary.hasSuffix("Its spec file differs from its current spec."), "\(other)")
         #expect(other.notes.count == 1 && other.notes[0].hasPrefix("spec.replicas is 3, and 5 in /specs/o.yaml:5"))
     }
 

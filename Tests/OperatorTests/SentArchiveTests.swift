@@ -468,7 +468,7 @@ struct SentArchiveStateTests {
         delivery.retention = ArchiveError("AccessDenied")
         state.receive(delivery, at: Self.start + .seconds(60))
         #expect(Self.failure(state, after: 119) == nil && state.failures == 0)
-        #expect(Self.failure(state, after: 120)?.hasPrefix("AccessDenied. The log is archived all the same") == true)
+        #expect(Self.failure(state, after: 120)?.hasPrefix("AccessDenied. The log is still archived") == true)
     }
 
     @Test("It is known since when the first entry waits, however many come after it")

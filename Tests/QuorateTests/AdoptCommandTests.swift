@@ -190,9 +190,9 @@ struct AdoptCommandTests {
         try await obstacle("k3s") { $0.keys = ["/bootstrap/0123456789ab", "/registry/pods/default/a"] }
         try await obstacle("only root may change") { $0.hasUsers = true }
         try await obstacle("certificates") { $0 = OldEtcd(scheme: "https") }
-        try await obstacle("is not said", Self.wish { $0.place = nil }) { _ in }
+        try await obstacle("does not say where", Self.wish { $0.place = nil }) { _ in }
         try await obstacle("would not reach", Self.wish { $0.place = .address("127.0.0.1") }) { _ in }
-        try await obstacle("leads nowhere") { $0.members[0].peerURLs = ["http://localhost:2380"] }
+        try await obstacle("other machines cannot reach") { $0.members[0].peerURLs = ["http://localhost:2380"] }
     }
 
     @Test("Clients that need no certificate yet are told of, and are in the way of members that stay")

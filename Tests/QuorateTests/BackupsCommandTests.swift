@@ -86,14 +86,14 @@ struct BackupsCommandTests {
         report.snapshots[0].keptBy = []
         report.snapshots[2].verifiedAt = days[2]
         report.damaged = [DamagedSnapshot(name: "orders-x", reason: "its hash is another")]
-        report.notes = ["the schedule rests"]
+        report.notes = ["no scheduled snapshots are taken"]
         let text = BackupsView.lines(report, of: "orders").joined(separator: "\n")
         #expect(text.contains("  2026-12-13T00:00:00Z to 2026-12-19T00:00:02Z, where there is only 1 snapshot\n"))
         #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "PROVEN", "SNAPSHOT"])
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
-        #expect(text.hasSuffix("Note\n  the schedule rests"))
+        #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
         report.stretches = []
-        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("and no moment in between.") })
+        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("none in between.") })
         let empty = BackupsView.lines(BackupReport(time: days[0]), of: "orders")
         #expect(empty == ["orders has no snapshot that could be restored."])
     }

@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (["orders"], "name a scenario"), (["scale-up"], "name the cluster"), (["scaleup", "orders"], "no scenarios"),
+        (["orders"], "name a scenario"), (["scale-up"], "name the cluster"), (["scaleup", "orders"], "not scenarios"),
     ])
     func whatIsMissingIsSaid(words: [String], message: String) {
         let error = #expect(throws: CommandError.self) { try DrillOrder.read(words: words, files: []) }

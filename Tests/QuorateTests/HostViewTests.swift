@@ -64,7 +64,7 @@ struct HostViewTests {
             })
         #expect(lost.contains("State          NotReady,Deleting"))
         #expect(lost.contains("Last seen      2026-11-22T22:57:56Z (5m ago)"))
-        #expect(lost.contains("  the machine itself last told of 1 member"))
+        #expect(lost.contains("  the machine itself last reported 1 member"))
         #expect(lost.contains("  Ready         False    5m      no route to host"))
         #expect(lost.contains("  Schedulable   False    -       it is being deleted"))
         let drained = Self.lines(Self.host { ($0.spec.drain, $0.status.members) = (true, 0) })

@@ -217,7 +217,7 @@ struct RecoverTests {
         let error = #expect(throws: CommandError.self) {
             try Self.takeover(disk, stores: [.directory("/copies/spread.json")]).stored()
         }
-        #expect(error?.message.contains("/copies/spread.json is no whole cluster.json") == true)
+        #expect(error?.message.contains("/copies/spread.json is not a whole cluster.json") == true)
     }
 
     @Test("Without the key file members keep their certificates, until another authority takes over that they trust too")

@@ -212,12 +212,12 @@ struct RenderingTests {
 
     @Test("plan, where the spec file is refused")
     func planOfRefusedFile() {
-        var plan = Plan(steps: [], blocked: [], summary: "Nothing to do for the spec that the cluster has.")
+        var plan = Plan(steps: [], blocked: [], summary: "Nothing to do for the cluster's current spec.")
         plan.notes = ["/specs/orders.yaml:7:13: spec.replicas: 12: must be 1 to 9"]
         expectLines(
             PlanView.lines(plan, of: "orders", now: Samples.now),
             """
-            orders: Nothing to do for the spec that the cluster has.
+            orders: Nothing to do for the cluster's current spec.
 
             Spec file
               /specs/orders.yaml:7:13: spec.replicas: 12: must be 1 to 9
@@ -244,7 +244,7 @@ struct RenderingTests {
               5. grow to 3 members
 
             What may be lost: revisions 41901 to 42000. In words: Restored.
-            The cluster has quorum now: what is written to it after the snapshot, until the restore begins, would be gone from it.
+            The cluster has quorum now: what is written to it after the snapshot, until the restore begins, would be lost.
             """)
     }
 
@@ -266,7 +266,7 @@ struct RenderingTests {
                  When      by 2026-11-22T23:02:56Z, when the archive saw it
                            nothing followed it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
-            The cluster has quorum now: what is written to it after that, until the restore begins, would be gone from it.
+            The cluster has quorum now: what is written to it after that, until the restore begins, would be lost.
             """)
     }
 

@@ -84,7 +84,7 @@ struct RestartCommandTests {
         try await FakeController.run(Self.answer(Self.plan, cluster)) { controller, address in
             let recorder = Recorder()
             #expect(await recorder.run(["restart", "orders"], at: address) == .done)
-            #expect(recorder.notes.contains("not done twice") && controller.requests.allSatisfy { $0.method == .GET })
+            #expect(recorder.notes.contains("not repeated") && controller.requests.allSatisfy { $0.method == .GET })
         }
     }
 

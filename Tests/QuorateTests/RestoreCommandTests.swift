@@ -173,7 +173,7 @@ struct RestoreCommandTests {
             // Given once more, it is answered with what it came to.
             let again = Recorder()
             #expect(await again.run(["restore", "orders", "--approve", plan], at: address) == .done)
-            #expect(again.notes.contains("not done twice") && again.out.contains("Moved aside"))
+            #expect(again.notes.contains("not repeated") && again.out.contains("Moved aside"))
             #expect(controller.requests.count { $0.method == .PATCH } == 1)
         }
     }
@@ -248,7 +248,8 @@ struct RestoreCommandTests {
             let plan = "orders-\(Samples.now.namePart)"
             #expect(await recorder.run(["restore", "orders", "--approve", plan], at: address) == .unsafe)
             #expect(
-                recorder.notes.contains("the snapshot is gone") && recorder.notes.contains("This is what the same comes to now")
+                recorder.notes.contains("the snapshot is gone")
+                    && recorder.notes.contains("This is what the same restore would do now")
             )
             #expect(recorder.notes.hasSuffix("--approve \(plan)-2\n"))
         }

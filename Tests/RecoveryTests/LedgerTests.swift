@@ -69,15 +69,15 @@ import Testing
             ("whose earlier ones are gone", [Self.row(2, "a"), Self.row(3, "b", create: 2, version: 2)]),
             ("deletes a key that was not there", [Self.row(2, "b"), ("key", Self.key(3, tombstone: true), tombstone)]),
             (
-                "says more than its key",
+                "holds more than its key",
                 [
                     Self.row(2, "a"),
                     ("key", Self.key(3, tombstone: true), KeyValue(key: Array("a".utf8), version: 1).encoded()),
                 ]
             ),
-            ("hangs on lease 5", [Self.row(2, "a", lease: 5)]),
-            ("is no key and value", [("key", Self.key(2), [0xFF, 0xFF])]),
-            ("not written as a revision", [("key", [1, 2, 3], [])]),
+            ("is attached to lease 5", [Self.row(2, "a", lease: 5)]),
+            ("is not a key and value", [("key", Self.key(2), [0xFF, 0xFF])]),
+            ("not a valid revision", [("key", [1, 2, 3], [])]),
             ("has another id in its row", [("lease", ClusterIdentity.bigEndian(5), LeaseRecord(id: 6, ttl: 3).encoded())]),
             ("s left of", [("lease", ClusterIdentity.bigEndian(5), LeaseRecord(id: 5, ttl: 3, remainingTTL: 9).encoded())]),
             ("is not described by JSON", [("members", Array("5".utf8), Array(#"{"id":6}"#.utf8))]),

@@ -34,7 +34,7 @@ import Testing
         let member = MemberRecord(id: 7, peerURLs: ["http://old:2380"])
         #expect(inspection.facts.database?.members == [member])
         #expect(inspection.isSound)
-        #expect(inspection.findings.contains { !$0.isDamage && $0.what.contains("vote by confState") })
+        #expect(inspection.findings.contains { !$0.isDamage && $0.what.contains("voters in confState") })
     }
 
     @Test("restore-files restores from them")

@@ -118,7 +118,7 @@ struct EngineTests {
             #expect(try await runtime.engine(for: choice).version == "3.5.21")
             choice.version = "3.6"
             let error = await fails(.engineMissing) { try await runtime.engine(for: choice) }
-            let words = ["no quorate to run members of etcd 3.6 with", program, "asked for its version of etcd 3.6"]
+            let words = ["found no quorate to run members of etcd 3.6 with", program, "asked for its version of etcd 3.6"]
             for word in words { #expect("\(error as Any)".contains(word)) }
         }
     }

@@ -82,7 +82,7 @@ extension ArchivePiece {
     /// - Parameter path: Where the bytes are from, for errors.
     public init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
-            throw BackupError(.damaged, "\(path): is no piece of an archive: it begins with no line of JSON")
+            throw BackupError(.damaged, "\(path): is not a piece of an archive: it begins with no line of JSON")
         }
         let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
         let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
@@ -109,7 +109,7 @@ extension ArchivePiece {
             timesStart: try start("timesStart"), times: try part("timesBytes"), manifest: try part("manifestBytes"))
         guard rest.isEmpty, try reader.text("sha256") == sha256(body) else {
             throw BackupError(
-                .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) are not those that its first line tells of")
+                .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")
         }
     }
 }

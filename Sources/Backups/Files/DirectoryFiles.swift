@@ -93,7 +93,7 @@ public struct DirectoryFiles: BackupFiles {
         let staged = self.path(place.staged)
         let mine = self.held.take(staged)
         guard let file = try self.file(of: mine, staged, attempts: 200) else {
-            throw BackupError(.conflict, "\(self.path(name)): is being written by another")
+            throw BackupError(.conflict, "\(self.path(name)): is being written by another writer")
         }
         do {
             if mine?.bytes != bytes { try self.write(bytes, to: file) }
@@ -121,7 +121,7 @@ public struct DirectoryFiles: BackupFiles {
         case .absent:
             guard present == nil else { throw BackupError(.conflict, "\(path): is there already") }
         case .unchanged(let tag):
-            guard present?.tag == tag else { throw BackupError(.conflict, "\(path): was changed by another") }
+            guard present?.tag == tag else { throw BackupError(.conflict, "\(path): was changed by another writer") }
         }
         return try self.reporting { () throws(DiskError) in
             try self.disk.rename(self.path(place.staged), to: path)
@@ -138,7 +138,7 @@ public struct DirectoryFiles: BackupFiles {
             throw BackupError(.conflict, "\(path): is there already")
         }
         guard let file = try self.file(of: mine, path, attempts: 20) else {
-            throw BackupError(.conflict, "\(path): is being written by another")
+            throw BackupError(.conflict, "\(path): is being written by another writer")
         }
         do throws(BackupError) {
             try self.write(bytes, to: file)
@@ -204,7 +204,7 @@ public struct DirectoryFiles: BackupFiles {
     public func upload(_ name: String) throws(BackupError) -> any BackupUpload {
         let place = try FileName(checking: name)
         guard let file = try self.lock(self.path(place.partial), attempts: 3) else {
-            throw BackupError(.refused, "\(name): is being written by another")
+            throw BackupError(.refused, "\(name): is being written by another writer")
         }
         do throws(DiskError) {
             try file.truncate(to: 0)
@@ -403,7 +403,7 @@ private final class DirectoryUpload: BackupUpload {
                 try self.files.disk.syncDirectory(self.files.path(self.place.folder))
                 return try self.files.disk.stat(path)
             }
-            guard let written else { throw BackupError(.conflict, "\(path): was removed by another") }
+            guard let written else { throw BackupError(.conflict, "\(path): was removed by another writer") }
             self.state.withLock { $0.file = nil }
             try? file.close()
             return BackupFile(name: self.place.name, written)
@@ -424,7 +424,7 @@ private final class DirectoryUpload: BackupUpload {
         try? file.close()
     }
 
-    private var ended: BackupError { BackupError(.refused, "\(self.place.name): is finished or dropped already") }
+    private var ended: BackupError { BackupError(.refused, "\(self.place.name): was already finished or dropped") }
 }
 
 extension BackupFile {

@@ -171,7 +171,7 @@ final class FetchedFile: Sendable {
         guard bytes.count == Int(count) else {
             throw DiskError(
                 operation: "read", path: path, code: EIO,
-                reason: "of \(count) bytes from byte \(start) on, \(bytes.count) came from the store")
+                reason: "asked for \(count) bytes from byte \(start), but the store sent \(bytes.count)")
         }
         if self.isSmall { return self.blocks.withLock { $0.whole = bytes } }
         for block in range {

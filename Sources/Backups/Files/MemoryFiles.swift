@@ -167,7 +167,7 @@ public final class MemoryFiles: BackupFiles {
             case .absent: present == nil
             case .unchanged(let tag): present == tag
             }
-        guard isMet else { throw BackupError(.conflict, "\(self.uri)/\(name): was written by another") }
+        guard isMet else { throw BackupError(.conflict, "\(self.uri)/\(name): was written by another writer") }
         state.count += 1
         let info = BackupFile(name: name, size: Int64(bytes.count), modified: state.now, tag: "\"\(state.count)\"")
         state.files[name] = File(bytes: bytes, info: info)

@@ -136,7 +136,7 @@ func parseQuantity(_ text: String) throws(AmountError) -> Int64 {
     let (scaled, overflow) = value.multipliedReportingOverflow(by: factor)
     let divisor = (0..<fraction).reduce(Int128(1)) { power, _ in power * 10 }
     guard !overflow, let result = Int64(exactly: scaled / divisor) else { throw AmountError(message: "is too large") }
-    guard scaled % divisor == 0 else { throw AmountError(message: "is no whole number of bytes") }
+    guard scaled % divisor == 0 else { throw AmountError(message: "is not a whole number of bytes") }
     return result
 }
 

@@ -1,4 +1,4 @@
-public import Platform
+internal import Platform
 internal import YAML
 
 /// How one kind of value is read, written and described.

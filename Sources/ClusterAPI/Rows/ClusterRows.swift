@@ -4,7 +4,7 @@ extension EtcdCluster: ShownResource {
     public static let rows: [Row<EtcdCluster>] = [
         Row("Name", "The cluster's name.") { cluster, _ in .word(cluster.metadata.name) },
         Row(
-            "Ready", "Members that are ready, of those that the spec asks for.",
+            "Ready", "Ready members, out of those that the spec asks for.",
             printed: PrinterColumn("integer", ".status.readyReplicas")
         ) { cluster, _ in
             let (ready, wanted) = (cluster.status.readyReplicas, cluster.spec.replicas)
@@ -46,7 +46,7 @@ extension EtcdCluster: ShownResource {
             .age(cluster.metadata.creationTimestamp)
         },
         Row(
-            "Synced", "Whether it is as its file has it, or how it is not.", api: .never,
+            "Synced", "Whether it matches its spec file, or how it differs.", api: .never,
             where: { $0.synced?.status == .false }
         ) { cluster, _ in
             guard let condition = cluster.synced else { return .text(nil) }
@@ -57,7 +57,7 @@ extension EtcdCluster: ShownResource {
         Row("Cluster ID", "The id that its members agreed on.", commands: .wide, api: .wide) { cluster, _ in
             .text(cluster.status.clusterID)
         },
-        Row("Synced", "Whether it is as its file has it, in a word.", commands: .never, api: .wide) { cluster, _ in
+        Row("Synced", "Whether it matches its spec file, in one word.", commands: .never, api: .wide) { cluster, _ in
             .text(cluster.synced?.reason)
         },
         Row("Endpoints", "Its members' client URLs.", commands: .wide, api: .wide) { cluster, _ in
@@ -93,7 +93,7 @@ extension MemberStatus {
             .filled([member.engine, member.version].filter { !$0.isEmpty }.joined(separator: " "))
         },
         Row("DB Size", "Size of its database.") { member, _ in .size(member.dbSize) },
-        Row("In Use", "What of its database is in use.") { member, _ in .size(member.dbSizeInUse) },
+        Row("In Use", "How much of its database is in use.") { member, _ in .size(member.dbSizeInUse) },
         Row("Raft Index", "The last entry of the log that it has.") { member, _ in
             .text(member.raftIndex > 0 ? String(member.raftIndex) : nil)
         },

@@ -3,10 +3,10 @@ internal import Platform
 extension EtcdSnapshot: ShownResource {
     public static let rows: [Row<EtcdSnapshot>] = [
         Row("Name", "The snapshot's name.") { snapshot, _ in .word(snapshot.metadata.name) },
-        Row("Cluster", "The cluster that it is of.", printed: PrinterColumn("string", ".spec.clusterRef")) { snapshot, _ in
+        Row("Cluster", "The cluster that it belongs to.", printed: PrinterColumn("string", ".spec.clusterRef")) { snapshot, _ in
             .word(snapshot.spec.clusterRef)
         },
-        Row("Phase", "How far it is.", printed: PrinterColumn("string", ".status.phase")) { snapshot, _ in
+        Row("Phase", "Its phase.", printed: PrinterColumn("string", ".status.phase")) { snapshot, _ in
             .word(snapshot.status.phase.rawValue, snapshot.status.phase.tone)
         },
         Row(
@@ -46,7 +46,7 @@ extension EtcdRestore: ShownResource {
         Row("Cluster", "The cluster that is restored.", printed: PrinterColumn("string", ".spec.clusterRef")) { restore, _ in
             .word(restore.spec.clusterRef)
         },
-        Row("Phase", "How far it is.", printed: PrinterColumn("string", ".status.phase", isLast: true)) { restore, _ in
+        Row("Phase", "Its phase.", printed: PrinterColumn("string", ".status.phase", isLast: true)) { restore, _ in
             .word(restore.status.phase.rawValue, restore.status.phase.tone)
         },
         Row(
@@ -76,11 +76,11 @@ extension EtcdDrill: ShownResource {
             .word(drill.spec.clusterRef)
         },
         Row("Steps", "What is practised.") { drill, _ in .word(drill.spec.steps.map(\.rawValue).joined(separator: ",")) },
-        Row("Phase", "How far it is, or how it ended.", printed: PrinterColumn("string", ".status.phase")) { drill, _ in
+        Row("Phase", "Its phase, or how it ended.", printed: PrinterColumn("string", ".status.phase")) { drill, _ in
             .word(drill.status.phase.rawValue, drill.status.phase.tone)
         },
         Row(
-            "Schedule", "When it is done again.", printed: PrinterColumn("string", ".spec.schedule", isLast: true)
+            "Schedule", "When it runs next.", printed: PrinterColumn("string", ".spec.schedule", isLast: true)
         ) { drill, _ in
             .text(drill.spec.schedule)
         },

@@ -47,7 +47,7 @@ public struct Cron: Sendable, Hashable, CustomStringConvertible {
         self.matchesEitherDay = !words[2].hasPrefix("*") && !words[4].hasPrefix("*")
         self.followsRealTime = words[0].hasPrefix("*") || words[1].hasPrefix("*")
         guard self.matchesEitherDay || self.hasDay else {
-            throw CronError(message: "never comes: no such month has such a day")
+            throw CronError(message: "never comes: none of these months has that day")
         }
     }
 

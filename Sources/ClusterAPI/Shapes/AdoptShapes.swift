@@ -13,7 +13,7 @@ extension AdoptSpec: Fielded {
         list.field("client", &self.client, .object, "What to show its members, where they ask for a certificate.")
         list.field(
             "authority", &self.authority, .object,
-            "The certificate and key of its authority: new members get certificates by it.")
+            "The certificate and key of its authority: it issues the new members' certificates.")
         list.rule(
             "authority", message: self.authority?.caFile != nil ? "it is the authority itself: remove its caFile" : nil)
         list.field("passwordFile", &self.passwordFile, .path, "A file with the password of its user root.")

@@ -20,7 +20,9 @@ extension EtcdClusterSpec: Fielded {
             "tls", &self.tls, .object, "TLS for clients and between members; {} has the controller issue the certificates.")
         list.field(
             "auth", &self.auth, .object,
-            "When given, etcd asks everybody for a user, and the controller comes as root; left to you when left out.")
+            "When given, etcd requires every client to log in, and the controller logs in as root; otherwise users are up to "
+                + "you."
+        )
         list.field(
             "backup", &self.backup, .object, "When snapshots are taken, and where they are kept; none are taken when left out.")
         list.field("maintenance", &self.maintenance, .object, "When old revisions are given up, and freed space is returned.")
@@ -31,8 +33,8 @@ extension EtcdClusterSpec: Fielded {
         list.field("paused", &self.paused, .bool, "While true, the controller watches and changes nothing.")
         list.field(
             "deletionPolicy", &self.deletionPolicy, .choice,
-            "What becomes of the members' data when the cluster is deleted: Retain keeps it, and SnapshotThenDelete takes a last "
-                + "snapshot.")
+            "What becomes of the members' data when the cluster is deleted: Retain keeps it, and SnapshotThenDelete takes a "
+                + "last snapshot.")
         list.rule(
             "runtime", "tls",
             message: self.runtime.hosts != nil && self.tls == nil
@@ -70,7 +72,8 @@ extension EtcdClusterSpec {
     fileprivate var misplacedFiles: String? {
         guard self.runtime.kubernetes != nil, let adopt = self.bootstrap?.adopt else { return nil }
         guard adopt.client != nil || adopt.authority != nil || adopt.passwordFile != nil else { return nil }
-        return "on Kubernetes a spec names no files of the operator: in bootstrap.adopt give clientSecret, authoritySecret and "
+        return
+            "on Kubernetes a spec cannot name the operator's files: in bootstrap.adopt give clientSecret, authoritySecret and "
             + "passwordSecret in place of client, authority and passwordFile"
     }
 
@@ -94,15 +97,16 @@ extension Engine: Fielded {
         list.field(
             "type", &self.type, .choice,
             "Which engine members run: Native, which is quorate itself, or Etcd. When left out: \(Engine.standard.rawValue) "
-                + "for a new cluster, and as it is for one that exists.")
+                + "for a new cluster; an existing one keeps its engine."
+        )
         list.field(
             "version", &self.version, .engineVersion,
             "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 and 3.6.")
         list.rule(
             "version", "type",
             message: self.type == .native && !Engine.nativeVersions.contains(self.version)
-                ? "the native engine keeps the API and disk of etcd 3.5 or 3.6: give version \"3.5\", \"3.6\" or none, or type: "
-                    + "Etcd"
+                ? "the native engine keeps the API and disk of etcd 3.5 or 3.6: give version \"3.5\", \"3.6\" or none, or "
+                    + "type: Etcd"
                 : nil)
         list.field(
             "binaryDirectory", &self.binaryDirectory, .path, "Where the engine's program is looked for first: etcd or quorate.")
@@ -162,7 +166,7 @@ extension StorageSpec: Fielded {
         list.warning(
             "quota",
             message: self.refusal == nil && self.quota < Self.leastSensible
-                ? "is soon full, and the cluster read-only: the least that makes sense is \(Self.text(Self.leastSensible))"
+                ? "is soon full, and the cluster read-only: give at least \(Self.text(Self.leastSensible))"
                 : nil)
     }
 }
@@ -196,12 +200,12 @@ extension BackupSpec: Fielded {
         list.field(
             "schedule", &self.schedule, .cron, "When snapshots are taken: cron, five fields; on demand only when left out.")
         list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
-        list.field("suspend", &self.suspend, .bool, "While true, the schedule rests.")
+        list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
         list.field("archive", &self.archive, .object, "When given, the log is archived as it grows.")
         list.field("verification", &self.verification, .object, "When given, snapshots are proven by restoring them.")
         list.field("retention", &self.retention, .object, "Which snapshots are kept. The last good one always is.")
         let isScheduled = self.schedule != nil || self.verification != nil
-        list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "says nothing without schedule" : nil)
+        list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)
     }
 }
 
@@ -211,7 +215,7 @@ extension ArchiveSpec: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "maxLag", &self.maxLag, .duration(.milliseconds(500)...(.seconds(3600)), wholeMilliseconds: true),
-            "How far the archive may be behind the cluster before that is a condition.")
+            "How far the archive may lag behind the cluster before a condition reports it.")
     }
 }
 
@@ -307,7 +311,7 @@ extension RestoreSource: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "from", &self.from, .source,
-            "A path, or a URI with file:/// or s3://; of the backup store the best snapshot for the target when left out.")
+            "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target.")
         list.field("target", &self.target, .target, "The moment to bring back: one of its fields; latest when left out.")
     }
 }
@@ -351,11 +355,11 @@ private struct TargetFields: Fielded {
 
     mutating func fields(_ list: inout Fields) {
         list.field("latest", &self.latest, .bool, "All of the snapshot; of a lost cluster, all that is left.")
-        list.field("revision", &self.revision, .integer(1...Int64.max), "Everything before the next revision after this.")
+        list.field("revision", &self.revision, .integer(1...Int64.max), "Everything up to and including this revision.")
         list.field(
             "time", &self.time, .timestamp, "The last transaction proven to be at this time or before, never one after.")
         list.field(
-            "beforeDelete", &self.beforeDelete, .text { $0.isEmpty ? "is no key" : nil },
+            "beforeDelete", &self.beforeDelete, .text { $0.isEmpty ? "is not a key" : nil },
             "Everything before this key was deleted last; bytes that are not printable as \\xNN.")
         list.unsupported("marker", instead: "name a revision, a time, or beforeDelete")
         list.rule("latest", message: self.latest == false ? "must be true; for another moment name that instead" : nil)

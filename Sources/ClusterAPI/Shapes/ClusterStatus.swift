@@ -20,11 +20,11 @@ extension EtcdClusterStatus: Fielded {
         list.field("members", &self.members, .list(of: .object), "Each member, as it was last seen.")
         list.field(
             "lastMemberNumber", &self.lastMemberNumber, .integer,
-            "The highest number that a member in a pod was named by: none is used twice.",
+            "The highest number in the name of a member in a pod; no number is used twice.",
             isOmitted: self.lastMemberNumber == 0)
         list.field("backup", &self.backup, .object, "Snapshots and the archive of the log.")
         list.field("maintenance", &self.maintenance, .object, "What was compacted and defragmented.")
-        list.field("tls", &self.tls, .object, "Certificates and when they end; left out where there are none.")
+        list.field("tls", &self.tls, .object, "Certificates and when they expire; left out where there are none.")
         list.field("operation", &self.operation, .object, "The one change in flight.")
         list.field("restart", &self.restart, .object, "How far the last order to restart members has come.")
         list.field("lastRestore", &self.lastRestore, .object, "The last restore; left out where there was none.")
@@ -50,7 +50,7 @@ extension MemberStatus: Fielded {
         list.field("dataDirectory", &self.dataDirectory, .text, "The directory that has the member's data.")
         list.field(
             "engine", &self.engine, .text, "Native or Etcd, by its process; none until known.", isOmitted: self.engine.isEmpty)
-        list.field("version", &self.version, .text, "The release of etcd that it says it is.")
+        list.field("version", &self.version, .text, "The release of etcd that it reports.")
         list.field(
             "runsOldProgram", &self.runsOldProgram, .bool, "Whether its program was replaced since it started.",
             isOmitted: !self.runsOldProgram)
@@ -72,10 +72,10 @@ extension BackupStatus: Fielded {
         list.field("lastVerified", &self.lastVerified, .timestamp, "When a snapshot was last read whole and found good.")
         list.field(
             "lastScheduledTime", &self.lastScheduledTime, .timestamp,
-            "The newest scheduled time that a snapshot was taken, or given up, for.")
+            "The latest scheduled time for which a snapshot was taken or given up.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next snapshot is due.")
         list.field("missedRuns", &self.missedRuns, .integer, "Scheduled times that passed with no snapshot.")
-        list.field("lastFailure", &self.lastFailure, .text, "Why the last snapshot that failed did.")
+        list.field("lastFailure", &self.lastFailure, .text, "Why the last failed snapshot failed.")
         list.field("failedSnapshots", &self.failedSnapshots, .integer, "Snapshots that could not be taken.")
         list.field("recoveryWindow", &self.recoveryWindow, .object, "Any point in it can be restored.")
         list.field("archiveLag", &self.archiveLag, .object, "What the archive of the log lacks.")
@@ -99,7 +99,7 @@ extension ArchiveLag: Fielded {
 
     mutating func fields(_ list: inout Fields) {
         list.field("revisions", &self.revisions, .integer, "Entries of the log that are not archived yet.", .required)
-        list.field("seconds", &self.seconds, .integer, "How long ago nothing was missing.", .required)
+        list.field("seconds", &self.seconds, .integer, "How long ago the archive was last complete.", .required)
     }
 }
 
@@ -118,7 +118,7 @@ extension SnapshotArtifact: Fielded {
         list.field("takenAt", &self.takenAt, .timestamp, "When the snapshot was taken.", .required)
         list.field("raftIndex", &self.raftIndex, .integer, "The last entry of the log that it holds.")
         list.field("raftTerm", &self.raftTerm, .integer, "The raft term of that entry.")
-        list.field("clusterID", &self.clusterID, .text, "The cluster that it is of, hexadecimal.")
+        list.field("clusterID", &self.clusterID, .text, "The id of the cluster that it belongs to, hexadecimal.")
         list.field("member", &self.member, .text, "The member it was read from.")
     }
 }

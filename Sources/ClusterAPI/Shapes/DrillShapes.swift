@@ -29,8 +29,8 @@ extension EtcdDrillSpec: Fielded {
             "schedule", &self.schedule, .cron,
             "When the drill runs, on a copy of the cluster: cron, five fields. When left out: once, by quorate drill -f FILE.")
         list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
-        list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "says nothing without schedule" : nil)
-        list.field("suspend", &self.suspend, .bool, "While true, the schedule rests.")
+        list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
+        list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
         list.field("load", &self.load, .object, "What clients do meanwhile.")
         list.field("objectives", &self.objectives, .object, "What each step must keep to; else the drill fails.")
     }
@@ -52,8 +52,9 @@ extension DrillObjectives: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "unavailable", &self.unavailable, .duration(.zero...longest),
-            "The longest time in which no write, or no read, is answered. When left out: 2s, or as long as recovery where "
-                + "writes are refused until then: member-loss, quorum-loss, restore, full-disk.")
+            "The longest time in which no write, or no read, is answered. When left out: 2s; but as long as recovery in "
+                + "member-loss, quorum-loss, restore and full-disk, which refuse writes until then."
+        )
         list.field(
             "recovery", &self.recovery, .duration(.milliseconds(1)...longest),
             "From the fault until all members are ready and nothing is in flight.")

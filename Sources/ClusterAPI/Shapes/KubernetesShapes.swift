@@ -57,7 +57,7 @@ extension KubernetesRuntimeSpec: Fielded {
                 let least = ResourceAmount("16Mi"), amount.billionths > 0, amount < least
             else { continue }
             let meant = text.hasSuffix("m") ? ": did you mean \(text.dropLast())Mi?" : ""
-            return "\(kind) has \(text) of memory, with which no member starts\(meant)"
+            return "\(kind) has \(text) of memory, too little for a member to start\(meant)"
         }
         return nil
     }

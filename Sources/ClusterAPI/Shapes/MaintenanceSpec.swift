@@ -27,8 +27,8 @@ extension DefragmentationSpec: Fielded {
             "Which share of a member's file must be out of use before it is defragmented.")
         list.field(
             "minReclaim", &self.minReclaim, .quantity(0...Int64.max),
-            "How many bytes there must be to win before a member is defragmented.")
-        list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "says nothing without schedule" : nil)
+            "How many bytes defragmentation must be able to free before a member is defragmented.")
+        list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
     }
 }
 

@@ -11,7 +11,7 @@ extension ObjectMeta: Fielded {
         list.observed("uid", &self.uid, .text, "Given at creation, never reused.", isOmitted: self.uid.isEmpty)
         list.observed(
             "resourceVersion", &self.resourceVersion, .text,
-            "The version of the object. A change that names another than the stored one is refused.",
+            "The version of the object. A change that names a different version is refused.",
             isOmitted: self.resourceVersion.isEmpty)
         list.observed(
             "generation", &self.generation, .integer, "Rises by one whenever the spec changes.", isOmitted: self.generation == 0

@@ -53,7 +53,7 @@ extension EtcdRestoreStatus: Fielded {
         list.field("reason", &self.reason, .text, orderReasonNote, isOmitted: self.reason.isEmpty)
         list.field("message", &self.message, .text, "What a person should know or do.")
         list.field(
-            "expires", &self.expires, .timestamp, "When the plan ends, unless it was begun; spec.expires goes before it.")
+            "expires", &self.expires, .timestamp, "When the plan expires unless it has begun; spec.expires takes precedence.")
         list.field("basis", &self.basis, .object, "How the cluster stood when the plan was shown.")
         list.field("report", &self.report, .object, "What came back, and what could not.")
         list.field("startedAt", &self.startedAt, .timestamp, "When the restore began.")
@@ -84,13 +84,13 @@ extension RestoreResult: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field("artifact", &self.artifact, .object, "The snapshot that it begins with, if there is one.")
         list.field("target", &self.target, .target, "The moment that was asked for.")
-        list.field("resolved", &self.resolved, .text, "What the target comes to, in words.")
+        list.field("resolved", &self.resolved, .text, "What the target means, in words.")
         list.field("revision", &self.revision, .integer, "The revision that is brought back; 0 until it is known.")
         list.field("timing", &self.timing, .list(of: .text), "When that revision was, and what proves it.")
         list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision seen before the loss.")
         list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")
         list.field("summary", &self.summary, .text, "What is brought back and what may be lost, in words.")
-        list.field("movedAside", &self.movedAside, .list(of: .text), "Where the data is that the restore replaced.")
+        list.field("movedAside", &self.movedAside, .list(of: .text), "Where the replaced data was moved to.")
         list.field("sources", &self.sources, .list(of: .text), "What came from where, and what is lost.")
         list.field("startRevision", &self.startRevision, .integer, "The revision that the new cluster goes on from.")
     }

@@ -22,7 +22,7 @@ extension S3StoreSpec: Fielded {
         list.warning(
             "caFile",
             message: self.caFile != nil && self.endpoint?.hasPrefix("http://") == true
-                ? "says nothing where endpoint begins with http://" : nil)
+                ? "has no effect where endpoint begins with http://" : nil)
     }
 
     /// Requests would name the bucket twice. A host may have the bucket's name, though: then `addressing: Path` says so.

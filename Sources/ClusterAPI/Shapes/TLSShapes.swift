@@ -7,7 +7,7 @@ extension TLSSpec: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "allowClearText", &self.allowClearText, .bool,
-            "While true, clients may also come without TLS, on the same port: for the time in which they change over.")
+            "While true, clients may also come without TLS, on the same port: for as long as they are moving to TLS.")
         list.field(
             "certificateLifetime", &self.certificateLifetime, .duration(.seconds(10)...longest),
             "How long issued certificates last; they are renewed after two thirds of it.")
@@ -37,7 +37,7 @@ extension CertificateFiles: Fielded {
             "certFile", &self.certFile, .path,
             "The certificate, PEM: for servers and clients alike, and for the address that members listen on.", .required)
         list.field("keyFile", &self.keyFile, .path, "The certificate's key, PEM, without a password.", .required)
-        list.field("caFile", &self.caFile, .path, "The authorities that the other side's certificate must be by.")
+        list.field("caFile", &self.caFile, .path, "The authorities that may have issued the other side's certificate.")
     }
 }
 
@@ -47,7 +47,7 @@ extension TLSStatus: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "authorities", &self.authorities, .list(of: .object), "Whose certificates members accept, oldest first.")
-        list.field("certificateExpiry", &self.certificateExpiry, .timestamp, "When the first certificate ends.")
+        list.field("certificateExpiry", &self.certificateExpiry, .timestamp, "When the first certificate expires.")
     }
 }
 
@@ -56,10 +56,10 @@ extension AuthorityStatus: Fielded {
 
     mutating func fields(_ list: inout Fields) {
         list.field("id", &self.id, .text, "The first digits of its certificate's SHA-256.", .required)
-        list.field("ends", &self.ends, .timestamp, "When the authority's certificate ends.", .required)
-        list.field("signsSince", &self.signsSince, .timestamp, "Since when certificates are issued by it.")
+        list.field("ends", &self.ends, .timestamp, "When the authority's certificate expires.", .required)
+        list.field("signsSince", &self.signsSince, .timestamp, "Since when it issues certificates.")
         list.field(
-            "neededUntil", &self.neededUntil, .timestamp, "When the last certificate ends that it issued to a client.")
+            "neededUntil", &self.neededUntil, .timestamp, "When the last client certificate that it issued expires.")
         list.field("adopted", &self.isAdopted, .bool, "Whether it came with a cluster that was adopted.")
     }
 }

@@ -5,11 +5,13 @@ extension UndeleteOrder: Fielded, Documented {
 
     mutating func fields(_ list: inout Fields) {
         // Without it a typing error would ask for all keys.
-        list.field("prefix", &self.prefix, .text, "Keys that begin so; \"\" for all keys.", .required)
+        list.field("prefix", &self.prefix, .text, "Keys with this prefix; \"\" for all keys.", .required)
         list.field("target", &self.target, .target, "The moment at which they were there.")
         list.field("from", &self.from, .text, "A snapshot.")
         list.field("endedLeases", &self.takesEndedLeases, .bool, "Whether keys whose lease has ended come back.")
-        list.field("deletedUntil", &self.deletedUntil, .integer(1...Int64.max), "Keys that were deleted later stay away.")
+        list.field(
+            "deletedUntil", &self.deletedUntil, .integer(1...Int64.max),
+            "Keys that were deleted after this revision are not brought back.")
         list.field("approved", &self.isApproved, .bool, "Whether to write.")
         list.field("list", &self.list, .text, "The list that was approved.")
     }

@@ -111,7 +111,7 @@ struct FedObject<Object: AdmittedResource> {
         let end =
             Object.self == EtcdCluster.self
             ? isNew ? "No cluster is made until the spec is right." : "What runs stays as it was until the spec is right."
-            : isNew ? "Nothing is done; another try needs a new name." : "What was accepted before still counts."
+            : isNew ? "Nothing is done; another try needs a new name." : "The spec that was accepted before still applies."
         return "\(texts.prefix(5).joined(separator: "; "))\(more). \(end)"
     }
 }

@@ -41,7 +41,7 @@ extension PushedStore {
             }
             return
         }
-        throw EtcdError(.unavailable, "\(key) is being changed in Kubernetes again and again")
+        throw EtcdError(.unavailable, "\(key) keeps being changed in Kubernetes")
     }
 
     /// - Returns: The changed document. Where others changed it first, theirs; where the object is gone, nil.

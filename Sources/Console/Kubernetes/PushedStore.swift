@@ -123,7 +123,7 @@ public final class PushedStore: Sendable {
             }
             return try await self.finish(changed, objects)
         }
-        throw EtcdError(.unavailable, "\(writes[0].key) is being changed in Kubernetes again and again")
+        throw EtcdError(.unavailable, "\(writes[0].key) keeps being changed in Kubernetes")
     }
 
     /// Writes to the store what Kubernetes has by now.
@@ -198,7 +198,7 @@ public final class PushedStore: Sendable {
             return try await self.create(after, write)
         }
         guard let known = self.state.withLock({ $0.known[write.key] }) else {
-            throw KubernetesError(.conflict, "it is not known what Kubernetes has")
+            throw KubernetesError(.conflict, "the objects in Kubernetes are not known")
         }
         let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.figuresPause } ?? false
         let push = ObjectPush(from: before, to: after, in: known.document, isFresh: isFresh)

@@ -89,13 +89,13 @@ extension DrillStep {
     }
 
     func defragment() async throws -> Course {
-        self.journal.mark(.note, "16 MiB are written and given up again, so that there is something to win.")
+        self.journal.mark(.note, "16 MiB are written and deleted, so that there is space to free.")
         _ = try await self.fill(bytes: 16 << 20)
         let connection = self.connect(timeout: .seconds(10))
         let revision = try await connection.range(RangeRequest(key: Array(self.prefix.utf8), limit: 1)).header.revision
         _ = try await connection.compact(CompactionRequest(revision: revision, physical: true))
         let started = self.clock.now()
-        let summary = "The spec asks for defragmentation of every member with 4 MiB to win."
+        let summary = "The spec asks for defragmentation of every member that can free 4 MiB."
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 var rule = DefragmentationSpec()

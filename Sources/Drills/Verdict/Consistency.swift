@@ -43,7 +43,7 @@ extension DrillReport {
             case .linearizable: break
             case .undecided:
                 let name = history.prefix.name(place.key)
-                self.notes.append("Too many writes of \(name) have an unknown outcome to judge its reads.")
+                self.notes.append("The reads of \(name) cannot be judged: too many of its writes have an unknown outcome.")
             case .notLinearizable(let example):
                 guard !(gone[place]?.contains { $0.acknowledged < example.deadline } ?? false) else { continue }
                 found.append((example.deadline, KeyChecks.text(example, history.prefix)))

@@ -29,7 +29,7 @@ public struct PeerStreamError: Error, Hashable, CustomStringConvertible {
             case .message(let error): "\(error)"
             case .tooLarge(let size, let limit): "\(size) bytes where at most \(limit) are allowed"
             case .unknownType(let type): "unknown frame type \(type)"
-            case .nothingToContinue: "entries with no message before that they continue"
+            case .nothingToContinue: "entries without an earlier message to continue"
             case .wrongIndex(let index, let expected): "entry \(index) where entry \(expected) comes next"
             case .truncated: "ends within a frame"
             }

@@ -112,7 +112,7 @@ extension RequestHead {
             guard Self.isValidValue(value) else { throw Malformed(reason: "\(name) has a value with forbidden characters") }
             if name.utf8.first == UInt8(ascii: ":") { return try self.pseudo(name, value) }
             self.isPastPseudo = true
-            guard Self.isValidName(name) else { throw Malformed(reason: "\(quoted(name)) is no name of a field") }
+            guard Self.isValidName(name) else { throw Malformed(reason: "\(quoted(name)) is not a name of a field") }
             switch name {
             case "content-type": self.contentType = value
             case "grpc-timeout": self.timeout = value
@@ -138,7 +138,7 @@ extension RequestHead {
             case ":scheme" where self.scheme == nil: self.scheme = value
             case ":authority" where self.authority == nil: self.authority = value
             case ":method", ":path", ":scheme", ":authority": throw Malformed(reason: "\(name) comes twice")
-            default: throw Malformed(reason: "\(quoted(name)) is no pseudo-header of a request")
+            default: throw Malformed(reason: "\(quoted(name)) is not a pseudo-header of a request")
             }
         }
 

@@ -90,7 +90,7 @@ final class InnerCall: LoopConnection {
             let call = StreamCall(context: context, marks: self.limits)
             self.stream = call
             self.handler = factory(call)
-        default: self.finish(GRPCStatus(.internal, "a call of one message was made as a stream, or a stream as such a call"))
+        default: self.finish(GRPCStatus(.internal, "a unary call was made as a stream, or a stream as a unary call"))
         }
         self.server.methods.roundEnded?()
         // Where the server takes no more calls, this one hears of it now.

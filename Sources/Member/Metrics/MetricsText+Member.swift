@@ -25,7 +25,7 @@ extension MetricsText {
         self.gauge("etcd_server_has_leader", "Whether there is a leader.", member.leader != 0 ? 1 : 0)
         self.gauge("etcd_server_is_leader", "Whether this member leads.", member.leader == member.memberID ? 1 : 0)
         self.gauge("etcd_server_is_learner", "Whether this member is a learner.", member.isLearner ? 1 : 0)
-        self.counter("etcd_server_leader_changes_seen_total", "How often someone came to lead.", counts.leaderChanges)
+        self.counter("etcd_server_leader_changes_seen_total", "How often the leader changed.", counts.leaderChanges)
         self.gauge("etcd_server_proposals_committed_total", "Entries committed.", Double(member.committed))
         self.gauge("etcd_server_proposals_applied_total", "Entries applied.", Double(member.applied))
         self.gauge("etcd_server_proposals_pending", "Proposals under way.", Double(member.pending))
@@ -70,7 +70,7 @@ extension MetricsText {
         self.counter("etcd_server_health_success", "How often /health said true.", health.healthy)
         self.counter("etcd_server_health_failures", "How often /health said false.", health.unhealthy)
         self.family(
-            "etcd_server_healthcheck", .gauge, "How each check went last.",
+            "etcd_server_healthcheck", .gauge, "The latest result of each check.",
             health.tallies.map { ([("name", $0.check.rawValue), ("type", $0.type)], $0.isWell ? 1 : 0) })
         var totals: Samples = []
         for tally in health.tallies {
@@ -100,7 +100,7 @@ extension MetricsText {
         self.gauge(debugging + "total_put_size_in_bytes", "Bytes of keys and values put.", Double(counts.putBytes))
         self.counter(debugging + "db_compaction_keys_total", "Rows that compactions removed.", counts.rowsCompacted)
         self.counter(debugging + "events_total", "Events sent to watches.", counts.events)
-        self.gauge(debugging + "pending_events_total", "Watches that are to be told something.", Double(member.waitingWatches))
+        self.gauge(debugging + "pending_events_total", "Watches with events to be sent.", Double(member.waitingWatches))
         self.gauge(debugging + "watch_stream_total", "Open watch streams.", Double(member.watchStreams))
         self.gauge(debugging + "watcher_total", "Open watches.", Double(member.watches))
         self.gauge(debugging + "slow_watcher_total", "Watches that read history.", Double(member.slowWatches))

@@ -53,7 +53,7 @@ public struct MemberSettings: Sendable, Hashable {
             reading.problems.append("--election-timeout: should be at least 5 times --heartbeat-interval")
         }
         if it.electionTimeout > .seconds(50) {
-            reading.problems.append("--election-timeout: 50000 (ms) is the most")
+            reading.problems.append("--election-timeout: should be at most 50000 (ms)")
         }
         self.follow(it.level, &reading)
         self.advertise(&reading)

@@ -32,7 +32,7 @@ struct MemberReading {
         var all = self.remarks
         if !self.idle.isEmpty { all.append("without effect here: \(self.idle.joined(separator: ", "))") }
         if !self.unknown.isEmpty {
-            all.append("no settings of etcd, and without effect: \(self.unknown.joined(separator: ", "))")
+            all.append("not settings of etcd, and ignored: \(self.unknown.joined(separator: ", "))")
         }
         return all
     }
@@ -44,7 +44,7 @@ struct MemberReading {
         while let argument = rest.popFirst() {
             let dashes = argument.prefix { $0 == "-" }.count
             guard (1...2).contains(dashes), argument.count > dashes else {
-                self.problems.append("'\(argument)' is not a flag; a member takes none but flags")
+                self.problems.append("'\(argument)' is not a flag; a member takes only flags")
                 continue
             }
             let parts = argument.dropFirst(dashes).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

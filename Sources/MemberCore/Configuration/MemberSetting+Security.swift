@@ -75,7 +75,7 @@ extension MemberConfiguration {
             return ["--tls-max-version: should not be below --tls-min-version"]
         }
         if self.minimumTLSVersion == .tls13, !self.cipherSuites.isEmpty {
-            return ["--cipher-suites: TLS 1.3 has its own, which are not to choose; leave out this, or --tls-min-version"]
+            return ["--cipher-suites: the suites of TLS 1.3 cannot be chosen; leave out this flag, or --tls-min-version"]
         }
         return []
     }

@@ -180,7 +180,7 @@ struct MemberSetting: Sendable {
             },
             MemberSetting(
                 name: prefix + "compact-hash-check-enabled", isBool: true,
-                support: .ignored(why: "is not there: --corrupt-check-time compares all that the members hold")),
+                support: .ignored(why: "is not supported: --corrupt-check-time compares all that the members hold")),
             MemberSetting(
                 name: prefix + "enable-lease-checkpoint-persist", isBool: true,
                 support: .ignored(why: "is so with clusters of version 3.6, and not before")),
@@ -204,9 +204,9 @@ struct MemberSetting: Sendable {
             off: "", why: "name the members with --initial-cluster"),
         refused("enable-v2", off: "false", why: "the v2 API is not served"),
         refused("experimental-enable-v2v3", off: "", why: "the v2 API is not served"),
-        refused("proxy", off: "off", why: "the v2 proxy is not there"),
+        refused("proxy", off: "off", why: "the v2 proxy is not supported"),
         refused(
-            "force-new-cluster", off: "false", why: "use quorate restore, which loses no more than it must and says what"),
+            "force-new-cluster", off: "false", why: "use quorate restore, which keeps all that it can and says what is lost"),
     ].flatMap { $0 }
 
     private static let meaningless: [MemberSetting] = [

@@ -21,8 +21,8 @@ extension Chronicle {
             lines.append(
                 MemberLogLine(
                     self.defeats == 1 ? .info : .debug,
-                    "lost the election at term \(term): refused by \(names), who hear a leader, voted for another, or have "
-                        + "more of the log",
+                    "lost the election at term \(term): refused by \(names), which still hear a leader, voted for another "
+                        + "member, or have a longer log",
                     ["term": "\(term)", "refused-by": names]))
         }
         return lines
@@ -34,7 +34,7 @@ extension Chronicle {
         if elections.isTransfer { return "the leader hands over to this member" }
         if self.view.isSuccession { return "all connections with the leader \(self.name(of: leader)) have ended" }
         let waited = (self.heartbeatInterval * elections.ticks).forPeople
-        if leader == 0 { return "no leader was heard of for \(waited)" }
+        if leader == 0 { return "heard from no leader for \(waited)" }
         if leader == self.identity.memberID { return "this member led, and there is no new leader for \(waited)" }
         return "no heartbeat from the leader \(self.name(of: leader)) for \(waited)"
     }
@@ -77,7 +77,7 @@ extension Chronicle {
         var fields = ["took": took.inField, "term": "\(self.view.term)"]
         switch self.lastLeader.id {
         case 0: break
-        case self.identity.memberID: parts.append("lost leader: this member led, until most voters answered no more")
+        case self.identity.memberID: parts.append("lost leader: this member led until a majority stopped answering")
         case let id:
             parts.append("lost leader \(self.name(of: id)) at term \(self.lastLeader.term)")
             fields.merge(self.fields(of: id, as: "leader")) { $1 }

@@ -54,7 +54,7 @@ extension Chronicle {
             case .again(let count, _):
                 lines.append(self.mismatch("\(count) times more since the last line", count: count))
             case .over:
-                lines.append(MemberLogLine(.info, "members of another cluster call no more, and are not called"))
+                lines.append(MemberLogLine(.info, "there is no more traffic with members of another cluster"))
             }
         }
         return lines
@@ -65,7 +65,7 @@ extension Chronicle {
         guard self.strangers.add(at: uptime) else { return [] }
         return [
             self.mismatch(
-                "one of the two has a wrong peer URL, or began a cluster of its own; that one is to start with an empty data "
+                "one of the two has a wrong peer URL, or began a cluster of its own; start that one with an empty data "
                     + "directory and --initial-cluster-state existing, after etcdctl member add", count: 1)
         ]
     }
@@ -75,7 +75,7 @@ extension Chronicle {
         let own = String(self.identity.clusterID, radix: 16)
         return MemberLogLine(
             .warning,
-            "request cluster ID mismatch: the member \(id) is of the cluster \(cluster), and this one of \(own): \(rest)",
+            "request cluster ID mismatch: the member \(id) belongs to the cluster \(cluster), and this one to \(own): \(rest)",
             ["peer-id": id, "peer-cluster-id": cluster, "cluster-id": own, "count": "\(count)"])
     }
 }

@@ -47,8 +47,8 @@ struct LoggedMembers {
             guard !changed.isEmpty else { return [] }
             let names = changed.map { String($0, radix: 16) }.joined(separator: ", ")
             return [
-                "the database was behind the log in who is a member, who votes and where members are, as etcd 3.5.1 to 3.5.19 "
-                    + "leave it: the log counts for \(names)"
+                "the database's member list was older than the log's, as etcd 3.5.1 to 3.5.19 leave it: using the log's for "
+                    + "\(names)"
             ]
         } catch {
             throw MemberError(.corrupt, error.message)

@@ -355,7 +355,7 @@ package struct MemberCore: ~Copyable {
         do throws(ConfChangeRefused) {
             try self.raft.applyConfChange(change)
         } catch {
-            throw MemberError(.corrupt, "the log changes members as cannot be: \(error)")
+            throw MemberError(.corrupt, "the log has an impossible change of members: \(error)")
         }
         if change.kind == .removeNode, change.nodeID == self.identity.memberID { self.effects.isRemoved = true }
     }

@@ -69,8 +69,8 @@ extension MemberError {
                 "most members agree, and not with this one: remove it with `etcdctl member remove \(own)`, move its data "
                     + "directory away, and add a new member"
             } else if corrupt == [0] {
-                "no majority agrees, so who is right cannot be told from here: compare their data with `quorate diff`, remove "
-                    + "who is wrong with `etcdctl member remove`, and add a new member"
+                "no majority agrees, so it is not known which member is right: compare their data with `quorate diff`, remove "
+                    + "the wrong one with `etcdctl member remove`, and add a new member"
             } else {
                 "most members agree with this one: remove \(text(corrupt)) with `etcdctl member remove`, add a new member, and "
                     + "start this one again"

@@ -154,7 +154,7 @@ public struct PeerDocumentError: Error, Hashable, CustomStringConvertible {
     static func number<Number: FixedWidthInteger>(_ node: Node, _ name: String) throws(PeerDocumentError) -> Number {
         guard let value = node[name], !value.isNull else { return 0 }
         guard let number = value.int.flatMap({ Number(exactly: $0) }) else {
-            throw PeerDocumentError("document", "\(name) is no number that fits")
+            throw PeerDocumentError("document", "\(name) is not a number in range")
         }
         return number
     }

@@ -32,7 +32,7 @@ final class StoreClient: Sendable {
         }
         let region = named ?? "us-east-1"
         guard isRegion(region) else {
-            throw BackupError(.refused, "\(place.uri): the region is no name such as eu-central-1: \(region.prefix(40))")
+            throw BackupError(.refused, "\(place.uri): the region is not a name such as eu-central-1: \(region.prefix(40))")
         }
         let address = try StoreAddress(of: place, region: region, environment: environment)
         self.place = place
@@ -176,28 +176,28 @@ extension StoreClient {
             let list = request.right == "s3:ListBucket" ? "" : ", and s3:ListBucket on s3://\(bucket)"
             return "the key \(key) needs \(request.right) on \(self.uri(request.key))\(list)\(words)"
         case "SignatureDoesNotMatch":
-            return "the secret of the key \(key) is another one, or a proxy before \(host) changes requests"
+            return "the secret of the key \(key) is wrong, or a proxy in front of \(host) changes requests"
         case "InvalidAccessKeyId": return "the store does not know the key \(key); correct \(self.identity.source)"
         case "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
-            return "the session of the key \(key) has ended; renew \(self.identity.source)"
+            return "the session of the key \(key) has expired; renew \(self.identity.source)"
         case "RequestTimeTooSkewed": return "this machine's clock is wrong; set it"
         case "NoSuchUpload": return "the store has dropped what was sent; begin anew"
         case "NoSuchBucket": return "there is no bucket \(bucket) at \(host); make it, or correct its name"
         case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed":
             let region = answer.region.map { "; it is in \($0)" } ?? ""
-            return "the bucket is not to be reached at \(host)\(region); correct endpoint and region"
+            return "the bucket cannot be reached at \(host)\(region); correct endpoint and region"
         case "SlowDown", "ServiceUnavailable", "TooManyRequests":
-            return "the store at \(host) has too much to do for now\(words)"
+            return "the store at \(host) is overloaded\(words)"
         case "InternalError":
             // Some stores have no other word for a full disk.
             return "the store at \(host) has failed; if it goes on, look at its log, and whether it has room\(words)"
-        case "NotImplemented": return "the store does not know a part of this request\(words)"
+        case "NotImplemented": return "the store does not support a part of this request\(words)"
         case "XMinioStorageFull", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "InsufficientStorage", "Status507":
             return "the store is full; give it room, or keep fewer backups"
         case "InvalidObjectState":
             return "a rule of the bucket has frozen this file; thaw it, and exempt backups from that rule"
-        case StoreAnswer.broken: return "what answers at \(host) is no S3 store, or broke off"
-        default: return answer.message.isEmpty ? "the store at \(host) says no more" : answer.message
+        case StoreAnswer.broken: return "the server at \(host) is not an S3 store, or broke off"
+        default: return answer.message.isEmpty ? "the store at \(host) gives no reason" : answer.message
         }
     }
 }

@@ -43,7 +43,7 @@ final class StoreConditions: Sendable {
             throw BackupError(
                 .refused,
                 "\(self.client.place.uri): this store ignores \(name) and overwrites files, so two controllers could spoil "
-                    + "each other's backups; renew its software, or use another store")
+                    + "each other's backups; upgrade it, or use another store")
         }
         self.obeyed.withLock { _ = $0.insert(header) }
     }

@@ -65,12 +65,13 @@ struct StoreAddress: Sendable, Hashable {
         guard isBucket else {
             throw BackupError(
                 .refused,
-                "\"\(Self.printable(place.bucket))\" is no bucket's name: expected 3 to 63 letters, digits, \"-\" or \".\"")
+                "\"\(Self.printable(place.bucket))\" is not a bucket's name: expected 3 to 63 letters, digits, \"-\" or \".\"")
         }
         guard place.prefix.isEmpty || isFileName(place.prefix) else {
             throw BackupError(
                 .refused,
-                "s3://\(place.bucket): the prefix \"\(Self.printable(place.prefix))\" is none; expected one like backups/etcd"
+                "s3://\(place.bucket): the prefix \"\(Self.printable(place.prefix))\" is not valid; expected one like "
+                    + "backups/etcd"
             )
         }
     }

@@ -15,7 +15,7 @@ extension Conditions {
             let isUnderWay = self.status.activeAdoption != nil
             return self.make(
                 "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
-                "\(blocked.reason). It goes on when: \(blocked.unblockedWhen)")
+                "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
         }
         guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
         return self.make(

@@ -24,7 +24,7 @@ extension Conditions {
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
             return self.make(
                 "Progressing", .false, "Blocked",
-                "\(wanted) \(first.action) waits: \(first.reason). It goes on when: \(first.unblockedWhen)")
+                "\(wanted) \(first.action) waits: \(first.reason). It continues when: \(first.unblockedWhen)")
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
         if let operation {
@@ -150,7 +150,7 @@ extension Draft {
         let gone = "A member's data directory is gone (\(places))."
         if self.hasCopy { return ("Replaceable", "\(gone) Others have the data.") }
         guard lost.contains(where: \.isHealthy) else { return ("NoCopy", "\(gone) No member that answers has the data.") }
-        return ("LastCopy", "\(gone) It is on no disk any more, and ends with the processes that still serve it.")
+        return ("LastCopy", "\(gone) It is on no disk any more, and is lost when the processes that still serve it exit.")
     }
 
     /// Warns once of data that is gone; the condition stays for as long.

@@ -10,7 +10,7 @@ extension Conditions {
                 "\(damage.snapshot): \(damage.message). Nothing is removed until a newer snapshot has proven to be good.")
         }
         guard let last = known.proofs.last else {
-            return self.make("BackupVerified", .unknown, "NoProof", "No snapshot was put to the proof yet.")
+            return self.make("BackupVerified", .unknown, "NoProof", "No snapshot has been verified yet.")
         }
         guard last.result.isGood else {
             return self.make("BackupVerified", .unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)")

@@ -11,8 +11,9 @@ extension Conditions {
             conditions.append(
                 self.make(
                     "RestartAdvised", .true, "ProgramReplaced",
-                    "\(old.joined(separator: ", ")) still \(run) the program from before it was replaced. To have members run "
-                        + "the new one, one after the other: quorate restart \(self.draft.name)"))
+                    "\(old.joined(separator: ", ")) still \(run) the program from before it was replaced. To restart members "
+                        + "with the new one, one at a time: quorate restart \(self.draft.name)"
+                ))
         }
         if let restart = self.status.restart, !restart.waiting.isEmpty {
             let waiting = self.view.members.map(\.name).filter { restart.waiting[$0] != nil }

@@ -38,7 +38,7 @@ extension Draft {
         for wish in WaitingClaim.Wish.allCases {
             guard let refusal = self.refusal(of: wish) else { continue }
             if !self.cluster.status.blocked.contains(where: { $0.action == wish.rawValue }) {
-                self.event("ClaimRefused", "\(refusal.reason). It goes on when: \(refusal.until)", .warning)
+                self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
             }
             self.block(wish.rawValue, refusal.reason, until: refusal.until)
         }
@@ -63,7 +63,7 @@ extension Draft {
                 "VolumesIgnoreZones",
                 "The storage class \(found.name) has volumeBindingMode Immediate: volumes are made in any zone before pods "
                     + "have nodes, so members may share a zone or find no node. A class with WaitForFirstConsumer avoids that; "
-                    + "members that are added after it became spec.runtime.kubernetes.storage.class use it."
+                    + "name it in spec.runtime.kubernetes.storage.class, and members added later use it."
             )
         }
         return nil

@@ -141,7 +141,7 @@ struct Conditions {
         if let due = self.overdueSnapshot {
             return self.make(
                 "BackupReady", .false, "SnapshotOverdue",
-                "None was taken at \(due), as the schedule says. The last one holds revision \(last.revision).")
+                "The snapshot scheduled for \(due) was not taken. The last one holds revision \(last.revision).")
         }
         let end = self.draft.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         return self.make("BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(end)")
@@ -165,7 +165,7 @@ struct Conditions {
         guard let end = self.status.tls?.certificateExpiry else {
             return self.make("CertificateExpiry", .unknown, "NoCertificates", "There are no certificates yet.")
         }
-        return self.make("CertificateExpiry", .false, "Valid", "The first certificate ends at \(end).")
+        return self.make("CertificateExpiry", .false, "Valid", "The first certificate expires at \(end).")
     }
 
     private func schedulesReady() -> Condition {
@@ -194,7 +194,7 @@ struct Conditions {
     private func clusterIDMismatch() -> Condition {
         guard let expected = self.status.clusterID else { return self.make("ClusterIDMismatch", .unknown, "NoClusterID", "") }
         guard self.draft.input.observed.probes.contains(where: { $0.status != nil }) else {
-            return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member tells of which cluster it is.")
+            return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster id.")
         }
         let others = self.draft.input.observed.probes.filter { probe in
             guard let id = probe.status?.header.clusterID, id != 0 else { return false }
@@ -204,8 +204,9 @@ struct Conditions {
             ? self.make("ClusterIDMismatch", .false, "OneCluster", "Every member that answers is of cluster \(expected).")
             : self.make(
                 "ClusterIDMismatch", .true, "AnotherCluster",
-                "\(others.map(\.name).joined(separator: ", ")) \(others.count == 1 ? "answers" : "answer") for another "
-                    + "cluster than \(expected).")
+                "\(others.map(\.name).joined(separator: ", ")) \(others.count == 1 ? "answers" : "answer") for a cluster other "
+                    + "than \(expected)."
+            )
     }
 
     private func recovering() -> Condition {
@@ -239,12 +240,12 @@ struct Conditions {
         if let problem = note.problem { return self.make("Synced", .false, problem.reason, problem.message) }
         let differences = note.differences(from: cluster)
         guard !differences.isEmpty else {
-            return self.make("Synced", .true, "AsFile", "The cluster is as \(note.file) has it.")
+            return self.make("Synced", .true, "AsFile", "The cluster matches \(note.file).")
         }
         let shown = differences.prefix(4).joined(separator: "; ")
         let more = differences.count > 4 ? "; and \(differences.count - 4) more" : ""
         return self.make(
             "Synced", .false, "Differs",
-            "\(shown)\(more). It stays so until the file changes there, or: quorate apply -f \(note.file)")
+            "\(shown)\(more). It stays so until that part of the file changes, or you run: quorate apply -f \(note.file)")
     }
 }

@@ -127,7 +127,7 @@ struct Draft {
     mutating func blockFailures() {
         for key in self.memory.failures.keys.sorted() where !self.blocked.contains(where: { $0.action == key }) {
             guard let failure = self.memory.failures[key], !failure.isTooEarly(at: self.now) else { continue }
-            self.block(key, failure.message, until: "it is tried again, if it is still wanted", since: failure.first)
+            self.block(key, failure.message, until: "it is tried again if still needed", since: failure.first)
         }
     }
 

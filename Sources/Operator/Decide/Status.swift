@@ -24,8 +24,8 @@ extension Draft {
             self.block(
                 "Adopt", stranger,
                 until: self.isInPods
-                    ? "a cluster is made anew that takes it over, or somebody who does not need it deletes the claim"
-                    : "the controller has its former --data-dir back, by which it knows its clusters, or begins once with "
+                    ? "a new cluster takes it over, or, if nobody needs its data, the claim is deleted"
+                    : "the controller gets its former --data-dir back, or is started once with "
                         + "`quorate run --recover`; or, if nobody needs what is there, it is moved away")
         }
         self.reportCertificates()
@@ -203,7 +203,7 @@ extension Draft {
         var message = error.message
         if isAway { message += ". It is asked again by itself" }
         if error.code == .conflict { message += ". Something else writes there: no other cluster or program may" }
-        if let time = trouble.listedAt { message += ". Until it can be read, what it had at \(time) counts" }
+        if let time = trouble.listedAt { message += ". Until it can be read, its listing of \(time) is used" }
         let isPlain = [.unavailable, .denied, .full, .conflict].contains(error.code)
         return (isPlain ? error.reason : "StoreUnreadable", message)
     }
@@ -216,7 +216,9 @@ extension Draft {
         }
         if let failure = archive.failure { return ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
-            return ("ArchiveBehind", "The archive lacks \(lag.revisions) entries of the log, since \(lag.seconds) s.")
+            return (
+                "ArchiveBehind", "The archive lacks \(lag.revisions) entries of the log, and has lagged for \(lag.seconds) s."
+            )
         }
         let window = self.status.backup.recoveryWindow
         // Nothing brings it back: who was told for an hour, and can restore what came after it, need not be told for longer.

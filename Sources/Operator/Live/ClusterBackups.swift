@@ -39,7 +39,7 @@ extension ArchivedLog {
                 }
             } catch {
                 failures.append(error)
-                notes.append("an archive cannot be read, and what else has the log is counted: \(error.message)")
+                notes.append("an archive cannot be read, so only other copies of the log count: \(error.message)")
             }
         }
         if archives.isEmpty, let error = failures.first { throw error }

@@ -178,7 +178,7 @@ extension LiveEyes {
             let answer =
                 answers.first { $0.status?.header.memberID == entry.id }
                 ?? answers.first { $0.status == nil && entry.clientURLs.contains($0.endpoint) }
-            let silence = entry.name.isEmpty ? "it has not started yet" : "it can be reached at no client URL that is known"
+            let silence = entry.name.isEmpty ? "it has not started yet" : "it answers at no known client URL"
             var member = AdoptedMember(
                 entry: entry, endpoint: answer?.endpoint ?? entry.clientURLs.first ?? "", status: answer?.status,
                 failure: answer.map(\.failure) ?? silence)
@@ -193,7 +193,7 @@ extension LiveEyes {
         do throws(EtcdError) {
             if let endpoint { seen.alarms = try await self.connect([endpoint], timeout: Self.probeTimeout).alarms() }
         } catch {
-            seen.failure = seen.failure ?? "a member reports an alarm, and which is not known: \(error)"
+            seen.failure = seen.failure ?? "a member reports an alarm, but the alarms cannot be listed: \(error)"
         }
     }
 

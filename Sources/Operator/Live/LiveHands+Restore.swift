@@ -143,8 +143,9 @@ extension LiveHands {
             if data.path.hasPrefix("\(cluster)/"), !data.path.hasPrefix("\(cluster)/removed/") {
                 throw BackupError(
                     .refused,
-                    "it is the cluster's own, and moved aside before anything is restored; what members have is brought back "
-                        + "where no source is named, once quorum is lost")
+                    "it is the cluster's own data, which a restore moves aside first; once quorum is lost, a restore that "
+                        + "names no source brings back what the members have"
+                )
             }
             let request = RestoreRequest(from: [data.path], to: "\(cluster)/.target")
             let found = try Restore.resolve(request, disk: disk, progress: Self.progress(report))

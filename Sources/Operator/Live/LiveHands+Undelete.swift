@@ -74,7 +74,7 @@ private struct UndeleteWork: Sendable {
         self.report(found)
         guard self.order.isApproved, !found.missing.isEmpty else { return }
         if let list = self.order.list, !found.isPart(of: list) {
-            throw Self.refusal("nothing was written: the list has keys now that \(list), which was approved, had not")
+            throw Self.refusal("nothing was written: the list now has keys that were not in the approved one, \(list)")
         }
         try self.checkQuota(found, source.status)
         try await self.write(found, to: source.endpoints)
@@ -177,7 +177,7 @@ private struct UndeleteWork: Sendable {
             let gap = "entries \(last + 1) to \(index)"
             guard self.hands.clock.uptime() - start < Self.archivePatience else {
                 let why = archive.failure.map { ": \($0)" } ?? ""
-                return self.tell([.note("the archive still lacks \(gap)\(why); what only they tell is not known")])
+                return self.tell([.note("the archive still lacks \(gap)\(why); changes in those entries are not known")])
             }
             if !isTold { self.tell([.note("waiting for the archive, which lacks \(gap)")]) }
             isTold = true

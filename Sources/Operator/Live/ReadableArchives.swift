@@ -36,7 +36,7 @@ struct ReadableArchives: Sendable {
 
     /// What a person must know of a restore that used them: a sentence each.
     var notes: [String] {
-        self.missing.map { "An archive could not be read, and what else has the log was used: \($0.message)" }
+        self.missing.map { "An archive could not be read, so other copies of the log were used: \($0.message)" }
     }
 
     /// Why a restore that used them failed. What it did not find may be in what could not be read, and that may come back.

@@ -138,7 +138,7 @@ struct SentArchiveState: Sendable {
         guard let failure else { return nil }
         if failure.isOfRetention {
             guard now - failure.since >= Self.patience else { return nil }
-            return "\(failure.message). The log is archived all the same, but what no snapshot needs is not removed"
+            return "\(failure.message). The log is still archived, but old segments are not removed"
         }
         guard local != nil else {
             return "\(failure.message). The log is archived once \(self.bucket) answers: it may have the beginning"

@@ -90,7 +90,7 @@ struct UndeleteWriter: Sendable {
         let taken = response.responses.enumerated().filter { _, response in
             if case .range(let range) = response { !range.kvs.isEmpty } else { false }
         }
-        guard !taken.isEmpty else { throw EtcdError(.internal, "a transaction failed whose conditions all hold") }
+        guard !taken.isEmpty else { throw EtcdError(.internal, "a transaction failed although all its conditions hold") }
         return Set(taken.map(\.offset))
     }
 

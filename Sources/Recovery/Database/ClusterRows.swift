@@ -62,18 +62,18 @@ struct ClusterRows {
             self.authRevision = entry.value.reduce(0) { $0 << 8 | UInt64($1) }
         case ("cluster", "clusterVersion"):
             self.clusterVersion = text
-            if DataVersion(text) == nil { throw self.error(entry, "clusterVersion is no version") }
+            if DataVersion(text) == nil { throw self.error(entry, "clusterVersion is not a version") }
         case ("meta", "storageVersion"):
             self.storageVersion = text
-            if DataVersion(text) == nil { throw self.error(entry, "storageVersion is no version") }
+            if DataVersion(text) == nil { throw self.error(entry, "storageVersion is not a version") }
         case ("cluster", "downgrade"):
             guard let info = try? DowngradeInfo(json: Array(entry.value)),
                 !info.isEnabled || DataVersion(info.targetVersion) != nil
-            else { throw self.error(entry, "downgrade is no JSON of whether it is enabled, and to which version") }
+            else { throw self.error(entry, "downgrade is not JSON with a flag and a version") }
             self.downgradeTarget = info.isEnabled ? info.targetVersion : nil
         case ("meta", "confState"):
             guard let state = try? ConfState(json: Array(entry.value)) else {
-                throw self.error(entry, "confState is no JSON of voters and learners")
+                throw self.error(entry, "confState is not JSON with voters and learners")
             }
             self.confState = state
         default: break
@@ -90,7 +90,7 @@ struct ClusterRows {
         if let confState, !self.members.isEmpty {
             let known = confState.voters + confState.learners + confState.learnersNext + confState.votersOutgoing
             for id in known where !ids.contains(id) {
-                findings.add(self.file, at: 0, "confState names \(hexadecimal(id)), which is no member", isDamage: false)
+                findings.add(self.file, at: 0, "confState names \(hexadecimal(id)), which is not a member", isDamage: false)
             }
             for id in ids.subtracting(known).sorted() {
                 findings.add(self.file, at: 0, "member \(hexadecimal(id)) is not in confState", isDamage: false)
@@ -117,7 +117,7 @@ struct ClusterRows {
     private func removedMember(_ entry: BoltEntry) throws(BoltError) -> UInt64 {
         let name = String(decoding: entry.key, as: UTF8.self)
         guard let id = UInt64(name, radix: 16), entry.value.elementsEqual("removed".utf8) else {
-            throw self.error(entry, "\(name) is no member that was removed")
+            throw self.error(entry, "\(name) is not the id of a removed member")
         }
         return id
     }

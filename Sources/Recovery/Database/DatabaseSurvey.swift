@@ -160,7 +160,7 @@ struct DatabaseSurvey {
         for (name, offset) in unknown {
             let names = missing.sorted().joined(separator: ", ")
             self.findings.add(
-                self.source.path, at: offset, "bucket \"\(name)\" is none of etcd's, of which \(names) is missing")
+                self.source.path, at: offset, "bucket \"\(name)\" is not one of etcd's, while \(names) is missing")
         }
     }
 

@@ -27,6 +27,6 @@ struct FindingLog {
     /// Everything, with a last word on what is not listed.
     func all(of file: String) -> [Finding] {
         guard self.unlisted > 0 else { return self.findings }
-        return self.findings + [Finding(file, at: 0, "\(self.unlisted) more of the kind, not listed")]
+        return self.findings + [Finding(file, at: 0, "\(self.unlisted) more like this not shown")]
     }
 }

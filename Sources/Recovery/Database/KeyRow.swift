@@ -38,7 +38,7 @@ struct KeyRow {
                 }
             }
         } catch {
-            throw BoltError(file: file, offset: entry.valueOffset, what: "this row is no key and value: \(error)")
+            throw BoltError(file: file, offset: entry.valueOffset, what: "this row is not a key and value: \(error)")
         }
     }
 
@@ -48,7 +48,7 @@ struct KeyRow {
         if self.isBump { return self.revision.isTombstone ? "the tombstone of revision \(main) is empty" : nil }
         if self.revision.isTombstone {
             let isBare = self.createRevision == 0 && self.modRevision == 0 && self.version == 0 && self.lease == 0
-            return isBare ? nil : "the tombstone of revision \(main) says more than its key"
+            return isBare ? nil : "the tombstone of revision \(main) holds more than its key"
         }
         if self.modRevision != main { return "the row of revision \(main) says that it is of revision \(self.modRevision)" }
         guard self.version > 0, self.createRevision > 0, self.createRevision <= main else {

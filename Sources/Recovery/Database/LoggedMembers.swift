@@ -77,8 +77,8 @@ extension DatabaseFacts {
         for place in promoted { self.members[place].isLearner = false }
         let names = promoted.map { hexadecimal(self.members[$0].id) }.joined(separator: ", ")
         self.note(
-            "the rows of members are old, \(cause): \(names) learn there, and vote by confState, which counts. Names and URLs "
-                + "may be old too: only the member's .snap files and log tell")
+            "the rows of members are old, \(cause): \(names) are learners there, but voters in confState, which decides. Names "
+                + "and URLs may be old too: only the member's .snap files and log tell")
     }
 
     private mutating func note(_ what: String) {

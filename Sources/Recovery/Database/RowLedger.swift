@@ -112,7 +112,7 @@ struct RowLedger {
         self.references?[hash] = (row.lease, row.valueOffset)
         if let count = self.references?.count, count > Self.maximumReferences {
             self.references = nil
-            findings.add(self.file, at: row.valueOffset, "too many keys hang on leases to check them all", isDamage: false)
+            findings.add(self.file, at: row.valueOffset, "too many keys have leases to check them all", isDamage: false)
         }
     }
 
@@ -134,7 +134,7 @@ struct RowLedger {
     func checkReferences(_ findings: inout FindingLog) {
         for reference in (self.references ?? [:]).values.sorted(by: { $0.offset < $1.offset }) {
             let lease = String(UInt64(bitPattern: reference.lease), radix: 16)
-            findings.add(self.file, at: reference.offset, "the key hangs on lease \(lease), which is not there")
+            findings.add(self.file, at: reference.offset, "the key is attached to lease \(lease), which does not exist")
         }
     }
 

@@ -121,7 +121,7 @@ public struct Undeletion: Sendable {
         if let until = question.deletedUntil, until < compacted {
             throw RecoveryError(
                 .unreachable, "",
-                "which revision deleted a key is known from \(compacted) on, not from \(until): what was before is compacted")
+                "deletions are known only from revision \(compacted) on, not from \(until): earlier history is compacted")
         }
         let diff = try Diff(from: old, to: now, keys: question.keys, progress: progress)
         self.diff = diff

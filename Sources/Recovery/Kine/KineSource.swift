@@ -32,7 +32,7 @@ public struct KineSource {
         guard let found else { return nil }
         guard request.sources.count == 1 else {
             throw RecoveryError(
-                .refused, found, "this is kine's, and no other source continues it: name it alone, or leave it out")
+                .refused, found, "this is kine's table, which no other source can continue: name it alone, or leave it out")
         }
         self.path = found
         self.disk = disk

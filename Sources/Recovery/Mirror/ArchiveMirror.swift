@@ -170,7 +170,7 @@ public final class ArchiveMirror {
         guard found.lost > 0, let next = found.next else { return }
         let message =
             "\(archive.uri("")) has lost the log up to entry \(next.after.index) or parts of it (\(found.lost) closed "
-            + "segments), which this machine has no more either; \(remedy)"
+            + "segments), which this machine no longer has either; \(remedy)"
         if self.loss?.message != message { self.loss = Loss(message: message, foundAt: now) }
         if let sent, sent.base.index < next.after.index {
             self.sent?.base = next.after

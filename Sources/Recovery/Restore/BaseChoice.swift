@@ -72,7 +72,7 @@ public enum BaseChoice {
             let before = ours.filter { databases[$0].index <= index && self.joins(databases[$0], entries) }
             if let base = newest(before) { return .replay(from: base) }
             if let entries, entries.lowerBound == 1 { return .replay(from: nil) }
-            return .unreachable("no database is of entry \(index) or before, and the log does not begin at its first entry")
+            return .unreachable("no database is at entry \(index) or before, and the log does not begin at its first entry")
         }
     }
 
@@ -88,7 +88,7 @@ public enum BaseChoice {
     }
 
     private static func nothing(_ databases: [Candidate], _ entries: ClosedRange<UInt64>?) -> String {
-        guard databases.isEmpty else { return "no database is of the log's history: their entries have other terms" }
+        guard databases.isEmpty else { return "no database shares the log's history: their entries have other terms" }
         guard let entries else { return "there is neither a database nor a log entry to begin with" }
         return "there is no database, and the log begins at entry \(entries.lowerBound), not at its first"
     }

@@ -64,8 +64,9 @@ struct DataDirectoryWriter {
         guard names.isEmpty || names.contains(Self.marker) else {
             throw RecoveryError(
                 .refused, self.temporary,
-                "this is where the restore would be made, and what is here is of no interrupted one; move it away, or name "
-                    + "another directory to make")
+                "the restore needs this path, and what is here was not left by an interrupted restore; move it away, or name "
+                    + "another directory"
+            )
         }
         try RecoveryError.onDisk { () throws(DiskError) in
             // The proof goes last.

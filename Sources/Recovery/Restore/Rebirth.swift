@@ -69,7 +69,7 @@ struct Rebirth {
             return true
         }
         for alarm in dropped { try transaction.remove(alarm.key, in: bucket) }
-        return dropped.map { "alarm \($0.name) is dropped: it is raised again should there be cause" }
+        return dropped.map { "alarm \($0.name) is dropped: it is raised again if its cause remains" }
     }
 
     /// Makes the cluster one of the release that is to start: an older one than the cluster's refuses its data, and so does one
@@ -84,7 +84,7 @@ struct Rebirth {
         let downgrade = Array("downgrade".utf8)
         if let row = try transaction.value(downgrade, in: cluster) {
             if let info = try? DowngradeInfo(json: row), info.isEnabled {
-                notes.append("the old cluster's downgrade to \(info.targetVersion) is none of the new one's")
+                notes.append("the old cluster's downgrade to \(info.targetVersion) does not carry over to the new one")
             }
             try transaction.remove(downgrade, in: cluster)
         }

@@ -176,7 +176,7 @@ struct RestoreEvidence {
         }
         throw RecoveryError(
             .refused, source.path,
-            "this member's log is not here, and what was written last is in the log alone. Name the directory that etcd had "
+            "this member's log is not here, and only the log has the latest writes. Name the directory that etcd had "
                 + "as --wal-dir too: --from \(source.path) --from WAL_DIR. To do without it, name the database alone: "
                 + "--from \(source.database?.path ?? "\(source.path)/member/snap/db")")
     }

@@ -27,8 +27,9 @@ struct RestorePlan {
             throw RecoveryError(
                 .refused, "",
                 "\(evidence.logs[other].facts.directory) knows entry \(index) to be committed, and "
-                    + "\(evidence.logs[log].facts.directory), which has the last term, has another or none in its place: "
-                    + "they are not of one history; restore from one of them")
+                    + "\(evidence.logs[log].facts.directory), which has the last term, has a different entry there, or none: "
+                    + "their histories differ; restore from one of them"
+            )
         }
         self.explain(evidence)
         switch request.target {
@@ -59,8 +60,9 @@ struct RestorePlan {
             self.choices.append("the log is that of \(chosen.facts.directory): it ends at entry \(last) of term \(term)")
         } else {
             self.choices.append(
-                "of \(self.candidates.count) logs that of \(chosen.facts.directory) is believed: it ends at entry \(last) "
-                    + "of term \(term), the last term, and in it the last entry")
+                "of \(self.candidates.count) logs, that of \(chosen.facts.directory) is used: it reaches furthest, to entry "
+                    + "\(last) of term \(term)"
+            )
         }
         for other in others {
             let candidate = self.candidates[other]
@@ -84,7 +86,7 @@ struct RestorePlan {
     /// Refuses damage that may have lost acknowledged entries, unless the request allows it.
     func checkDamage(_ evidence: RestoreEvidence) throws(RecoveryError) {
         guard !self.request.allowsDamagedLog else { return }
-        let remedy = "; what is before it can be had with --allow-damaged-log"
+        let remedy = "; --allow-damaged-log restores what comes before the damage"
         if let log, let damage = evidence.logs[log.log].stretch.damage {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what + remedy)
         }
@@ -118,9 +120,9 @@ struct RestorePlan {
             if let finding = evidence.unreadable.first {
                 throw RecoveryError(
                     .damaged, finding.file, at: finding.offset,
-                    "\(finding.what); the log has every entry there ever was: give the directory of *.wal alone")
+                    "\(finding.what); the log is complete from its first entry: give the directory of *.wal alone")
             }
-            self.choices.append("it begins with an empty store: the log has every entry there ever was")
+            self.choices.append("it begins with an empty store: the log is complete from its first entry")
         case .replay(let index?):
             let database = evidence.databases[index]
             self.choices.append(
@@ -138,7 +140,7 @@ struct RestorePlan {
         let bounds = self.bounds(evidence)
         guard let choice = TimeChoice.choose(bounds, at: time) else {
             guard let earliest = bounds.min(by: { $0.time < $1.time }) else {
-                throw RecoveryError(.refused, "", "nothing tells when any entry was written")
+                throw RecoveryError(.refused, "", "no source records when any entry was written")
             }
             throw RecoveryError(
                 .refused, "",

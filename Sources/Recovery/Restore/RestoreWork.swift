@@ -88,7 +88,7 @@ struct RestoreWork {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
         }
         if !self.request.skipsHashCheck, let damage = try self.disagreement(facts, file) {
-            let remedy = "; give an older snapshot, and of a data directory the wal alone; --skip-hash-check takes it as it is"
+            let remedy = "; give an older snapshot, or only the wal of a data directory; --skip-hash-check takes it as it is"
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what + remedy)
         }
         try self.writer.copy(file, progress: self.progress)

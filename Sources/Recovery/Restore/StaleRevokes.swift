@@ -33,8 +33,8 @@ final class StaleRevokes {
     func isRefused(_ lease: Int64, at index: UInt64) throws(RecoveryError) -> Bool {
         let proof = try self.proof(lease, at: index)
         self.notes.append(
-            "entry \(index) revokes lease \(hexadecimal(UInt64(bitPattern: lease))) for a root that had not seen the newest "
-                + "users, which etcd refuses before 3.4.27 and 3.5.10; taken as "
+            "entry \(index) revokes lease \(hexadecimal(UInt64(bitPattern: lease))) as a root whose view of users was out of "
+                + "date, which etcd refuses before 3.4.27 and 3.5.10; taken as "
                 + (proof.map { "refused: \($0)" } ?? "carried out: nothing shows the lease afterwards"))
         return proof != nil
     }

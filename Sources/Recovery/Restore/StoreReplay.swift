@@ -46,8 +46,8 @@ final class StoreReplay: Replayer {
         if error == .unknownRequest {
             throw RecoveryError(
                 .refused, self.path,
-                "entry \(entry.index) asks for what this release does not know; restore to a point before it, or with a newer "
-                    + "release")
+                "entry \(entry.index) holds a request that this release does not know; restore to a point before it, or with a "
+                    + "newer release")
         }
     }
 

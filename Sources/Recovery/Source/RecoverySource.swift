@@ -64,7 +64,7 @@ public struct RecoverySource: Sendable, Hashable {
             if path.hasSuffix(".snap") {
                 throw RecoveryError(
                     .notFound, path,
-                    "this .snap file holds no keys but members alone; give the data directory it is in")
+                    "this .snap file holds only members, no keys; give the data directory it is in")
             }
         }
         if let image = SavedSnapshot.imageSize(ofFile: info.size) {
@@ -87,7 +87,7 @@ public struct RecoverySource: Sendable, Hashable {
         if isDatabase {
             throw RecoveryError(
                 .notFound, path,
-                "this is SQLite's, as K3s has it; make a data directory of it first: quorate restore-files --from \(path) "
+                "this is an SQLite file, as K3s uses; make a data directory of it first: quorate restore-files --from \(path) "
                     + "--data-dir DIR")
         }
         if isLog {

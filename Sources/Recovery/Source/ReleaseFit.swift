@@ -28,8 +28,9 @@ public struct ReleaseFit: Sendable, Hashable {
                 + "snapshot for \(release)"
         }
         if let olderRequest, let newest, release > newest {
-            return "entry \(olderRequest) of the log is as releases up to 3.5 write it, and \(release) stops at it: start the "
-                + "member once more with etcd \(newest) and --snapshot-count=1, so that it begins after that entry"
+            return
+                "entry \(olderRequest) of the log is in the format of releases up to 3.5, and \(release) stops at it: start "
+                + "the member once more with etcd \(newest) and --snapshot-count=1, so that it begins after that entry"
         }
         return nil
     }

@@ -86,7 +86,7 @@ public struct SourceFacts: Sendable, Hashable {
         do throws(WireError) {
             return try EntryContent(entry)
         } catch {
-            findings.add("\(directory)/\(item.segment)", at: item.offset, "entry \(entry.index) is no request: \(error)")
+            findings.add("\(directory)/\(item.segment)", at: item.offset, "entry \(entry.index) is not a request: \(error)")
             return nil
         }
     }

@@ -48,7 +48,7 @@ struct LoggedRows {
                     return Finding(
                         self.database.path, at: made.offset,
                         "the row of revision \(made.revision), of key \(key), is not what the log's entries up to "
-                            + "\(self.index) wrote: the log has checksums that hold, so the database is damaged here")
+                            + "\(self.index) wrote: the log's checksums are correct, so the database is damaged here")
                 }
                 if try self.content(entry).couldHaveMade(made.events) { break }
             } while true
@@ -132,7 +132,7 @@ private struct LoggedRevisions {
             return WatchEvent(type: revision.isTombstone ? .delete : .put, kv: try KeyValue(decoding: entry.value))
         } catch {
             throw RecoveryError(
-                .damaged, self.path, at: entry.valueOffset, "this row is no key and value: \(error)")
+                .damaged, self.path, at: entry.valueOffset, "this row is not a key and value: \(error)")
         }
     }
 }

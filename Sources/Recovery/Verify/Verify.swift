@@ -73,7 +73,7 @@ enum CrossCheck {
         if let log = facts.log, let database = facts.database { findings += self.applied(database, log) }
         if let log = facts.log { findings += self.snapshots(facts.snaps, log) }
         if facts.source.lacksLog {
-            let what = "the member's log is not here, and what was written last is in it alone: verify its --wal-dir too"
+            let what = "the member's log is not here, and only it has the latest writes: verify its --wal-dir too"
             findings.append(Finding(facts.source.path, at: 0, what))
         }
         if let database = facts.database, let newest = facts.snaps.last, database.isSound,

@@ -39,7 +39,7 @@ extension Store {
         try self.backend.forEach(in: .membersRemoved, from: [], to: nil) { (key, _) throws(StoreError) in
             let name = [UInt8](bytesOf: key)
             guard let id = UInt64(String(decoding: name, as: UTF8.self), radix: 16) else {
-                throw .damaged(.membersRemoved, name, "is no member's id")
+                throw .damaged(.membersRemoved, name, "is not a member's id")
             }
             membership.removed.set(id, ())
             return true

@@ -37,7 +37,7 @@ public struct V2Membership: Sendable, Hashable {
             self.members.append(member)
         }
         for (name, _) in Self.children("removed_members", of: cluster) {
-            guard let id = UInt64(name, radix: 16) else { throw .fatal("\(what): \(name) is no member's id") }
+            guard let id = UInt64(name, radix: 16) else { throw .fatal("\(what): \(name) is not a member's id") }
             self.removed.append(id)
         }
         self.members.sort { $0.id < $1.id }

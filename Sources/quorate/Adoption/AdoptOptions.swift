@@ -21,7 +21,7 @@ struct AdoptPlaceOptions: ParsableArguments {
             "Machines that joined: all, or names with commas between them.", valueName: "names"))
     var machines: String?
 
-    @Option(name: .long, help: "native or etcd; by default native, where it has the cluster's release.")
+    @Option(name: .long, help: "native or etcd; by default native, if it supports the cluster's release.")
     var engine: EngineType?
 
     var place: AdoptionWish.Place? {
@@ -34,7 +34,7 @@ struct AdoptPlaceOptions: ParsableArguments {
             throw ValidationError("New members run on the controller's machine or on others: --address or --machines.")
         }
         guard self.address?.isEmpty != true, self.machines?.isEmpty != true else {
-            throw ValidationError("--address is an address, and --machines are names, or all.")
+            throw ValidationError("--address takes an address; --machines takes names, or all.")
         }
     }
 }
@@ -42,7 +42,7 @@ struct AdoptPlaceOptions: ParsableArguments {
 /// How the members of the etcd cluster are asked, with the flags that etcdctl has.
 struct AdoptAccessOptions: ParsableArguments {
     @Option(
-        name: .long, help: ArgumentHelp("The authority that its members' certificates are by.", valueName: "file"),
+        name: .long, help: ArgumentHelp("The authority that issued its members' certificates.", valueName: "file"),
         completion: .file())
     var cacert: String?
 
@@ -58,7 +58,7 @@ struct AdoptAccessOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The key of the authority that members' certificates are by: new members get theirs by it.", valueName: "file"),
+            "The key of the members' certificate authority, to issue certificates to new members.", valueName: "file"),
         completion: .file())
     var authorityKey: String?
 
@@ -67,7 +67,7 @@ struct AdoptAccessOptions: ParsableArguments {
         help: ArgumentHelp("That authority's certificate, where it is not --cacert.", valueName: "file"), completion: .file())
     var authorityCert: String?
 
-    @Option(name: .long, help: ArgumentHelp("Where it asks for users: root.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("The user, if it asks for one: root.", valueName: "name"))
     var user: String?
 
     @Option(name: .long, help: ArgumentHelp("The file with root's password.", valueName: "file"), completion: .file())
@@ -81,7 +81,8 @@ struct AdoptAccessOptions: ParsableArguments {
             throw ValidationError("The controller needs root's password too: put it into a file, and name --password-file.")
         }
         guard self.authorityKey != nil || self.authorityCert == nil else {
-            throw ValidationError("--authority-cert needs --authority-key: new members get certificates by that authority.")
+            throw ValidationError(
+                "--authority-cert needs --authority-key: that authority issues the new members' certificates.")
         }
         guard self.authorityKey == nil || self.authorityCert != nil || self.cacert != nil else {
             throw ValidationError("--authority-key needs the authority's certificate: --cacert, or --authority-cert.")
@@ -128,13 +129,13 @@ struct AdoptServerOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The controller's address; one with TLS is shown the files in QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY.",
+            "The controller's address; with TLS, the command uses the files in QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY.",
             valueName: "address"))
     var server: String?
 
     func validate() throws {
         if let namespace, namespace.isEmpty || namespace.contains("/") {
-            throw ValidationError("\(quoted(namespace)) is no namespace; leave it out for the default.")
+            throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
         }
     }
 

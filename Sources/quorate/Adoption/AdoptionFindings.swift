@@ -29,7 +29,7 @@ struct AdoptionFinding: Sendable, Hashable {
             let answer = "\(old.voters.count { $0.answers }) of \(Human.count(old.voters.count, "voting member")) answer"
             found.append(
                 .obstacle(
-                    "It has no quorum that can be seen from here: \(answer).", "Bring its members back, or restore it first."))
+                    "It shows no quorum from here: \(answer).", "Bring its members back, or restore it first."))
         }
         for alarm in old.alarms where alarm.alarm != .none {
             let member = old.members.first { $0.entry.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
@@ -56,7 +56,7 @@ struct AdoptionFinding: Sendable, Hashable {
             found.append(
                 .warning(
                     "\(member.name) does not answer: \(member.failure ?? "nobody knows why").",
-                    "Bring it back first, if that can be: until it is replaced, fewer members may fail."))
+                    "Bring it back first if you can: until it is replaced, fewer members may fail."))
         }
         if old.members.count > 9 {
             found.append(
@@ -138,7 +138,7 @@ struct AdoptionFinding: Sendable, Hashable {
         guard let place = wish.place else {
             return [
                 .obstacle(
-                    "It runs on other machines, as far as can be seen, and where members of the spec run is not said.",
+                    "It seems to run on other machines, and the command does not say where the new members should run.",
                     "--machines all, where machines joined; or --address ADDRESS, at which they reach the controller's machine."
                 )
             ]
@@ -159,7 +159,7 @@ struct AdoptionFinding: Sendable, Hashable {
         }
         return local.map { member in
             .obstacle(
-                "\(member.name) has the peer URL \(member.entry.peerURLs[0]), which leads nowhere from other machines.",
+                "\(member.name) has the peer URL \(member.entry.peerURLs[0]), which other machines cannot reach.",
                 "etcdctl member update \(String(member.entry.id, radix: 16)) --peer-urls=http://ADDRESS:PORT")
         }
     }
@@ -209,7 +209,7 @@ struct AdoptionFinding: Sendable, Hashable {
         if !old.tenants.apiServers.isEmpty {
             found.append(
                 .warning(
-                    "Kubernetes' API servers at \(old.tenants.apiServers.joined(separator: ", ")) live on it.",
+                    "Kubernetes' API servers at \(old.tenants.apiServers.joined(separator: ", ")) depend on it.",
                     "Add the new members to their --etcd-servers before the last old one goes."))
         }
         for member in old.members where !member.clients.isEmpty {

@@ -102,7 +102,7 @@ struct AdoptionSurvey: Sendable {
             let urls = entry.clientURLs.filter { isHere || !$0.hostOfURL.isLoopback }
             let others = own == nil ? await self.statuses(of: urls) : []
             if own == nil, urls.isEmpty, !entry.clientURLs.isEmpty {
-                member.failure = "\(entry.clientURLs[0]) leads nowhere from here, so name it in --endpoints as well"
+                member.failure = "\(entry.clientURLs[0]) cannot be reached from here, so name it in --endpoints as well"
             }
             for answer in [own].compactMap(\.self) + others {
                 switch answer.result {
@@ -182,7 +182,7 @@ struct AdoptionSurvey: Sendable {
     private static func refusal(_ error: EtcdError) -> CommandError {
         error.needsUser
             ? CommandError(.usage, "the cluster asks for a user (\(error)): --user root --password-file FILE")
-            : CommandError(.failed, "the cluster does not say how it is: \(error)")
+            : CommandError(.failed, "the cluster does not report its status: \(error)")
     }
 }
 

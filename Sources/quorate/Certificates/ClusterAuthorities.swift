@@ -174,13 +174,13 @@ final class ClusterAuthorities: CertificateAuthorities {
     ) async throws(ActionError) -> ClientCertificate {
         guard name != MemberSecurity.peerName else {
             throw ActionError(
-                action: "Certify", reason: "Refused", message: "\(name) is how members know each other: take another")
+                action: "Certify", reason: "Refused", message: "\(name) is reserved for members: choose another name")
         }
         guard let tls = cluster.spec.tls, tls.client == nil else {
             let why =
                 cluster.spec.tls == nil
                 ? "the cluster speaks clear text: add tls: {} to its spec"
-                : "spec.tls.client names certificates of your own: whoever issued those issues this one"
+                : "spec.tls.client names certificates of your own: ask their issuer for this one"
             throw ActionError(action: "Certify", reason: "Refused", message: why)
         }
         let now = self.clock.now()

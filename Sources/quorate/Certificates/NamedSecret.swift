@@ -42,7 +42,7 @@ struct NamedSecret: Sendable {
             action: "Secret", reason: "NotPermitted",
             message: "\(self.place) does not permit \(cluster) to adopt an etcd with it:  "
                 + "kubectl -n \(self.namespace) annotate --overwrite secret \(self.name) "
-                + "\(Self.permission)=\(names.joined(separator: ","))  permits it, by somebody who may write that Secret")
+                + "\(Self.permission)=\(names.joined(separator: ","))  permits it; that takes the right to write the Secret")
     }
 
     static func unreadable(_ message: String) -> ActionError {

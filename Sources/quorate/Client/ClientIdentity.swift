@@ -17,7 +17,7 @@ final class ClientIdentity: Sendable {
     /// - Throws: `CommandError` which names the file that cannot be used.
     init(_ files: TLSFiles, disk: any Disk = RealDisk(), log: @escaping @Sendable (String) -> Void) throws(CommandError) {
         do {
-            self.loaded = try Reloading(files, disk, onFailure: { log("\($0); the certificates from before stay in use") }) {
+            self.loaded = try Reloading(files, disk, onFailure: { log("\($0); the previous certificates stay in use") }) {
                 () throws(CertificateError) in
                 let texts = try files.texts(on: disk)
                 let credentials = ClientCredentials(
@@ -58,13 +58,13 @@ extension TLSFiles {
 /// Why a controller and a command did not agree on TLS, and which flag helps; nil where an error is about something else.
 func refusalOfTLS(_ error: any Error) -> String? {
     if let error = error as? NIOSSLExtraError, error == .failedToValidateHostname {
-        return "is not who it should be: its certificate is for other hosts; --server takes a name that it is for"
+        return "has a certificate for other hosts: give --server one of their names"
     }
     let text = "\(error)"
     if text.contains("CERTIFICATE_VERIFY_FAILED") {
-        return "is not trusted: its certificate has ended, or is by an authority that --cacert does not name"
+        return "is not trusted: its certificate has expired, or --cacert does not name its authority"
     }
     guard let reason = HandshakeFailure.reason(error) else { return nil }
     let remedy = reason.contains("does not speak TLS") ? "write http://HOST:PORT" : "--cert and --key name the files"
-    return "cannot be talked with: \(reason); \(remedy)"
+    return "cannot be connected to: \(reason); \(remedy)"
 }

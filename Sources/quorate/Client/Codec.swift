@@ -33,7 +33,7 @@ enum Codec {
     static func plan(_ bytes: [UInt8]) throws(CommandError) -> Plan {
         let node = try self.node(bytes)
         // Unknown fields are passed over, so that any object would read as an empty plan.
-        guard node["summary"]?.string != nil else { throw self.strange("what is no plan") }
+        guard node["summary"]?.string != nil else { throw self.strange("something that is not a plan") }
         return try self.read(node)
     }
 
@@ -46,7 +46,7 @@ enum Codec {
         let node = try self.node(bytes)
         guard let certificate = node["certificate"]?.string, let authorities = node["authorities"]?.string,
             let ends = node["ends"]?.string
-        else { throw self.strange("what is no certificate") }
+        else { throw self.strange("something that is not a certificate") }
         return IssuedCertificate(certificate: certificate, authorities: authorities, ends: ends)
     }
 
@@ -90,7 +90,7 @@ enum Codec {
         do throws(YAMLError) {
             return try Node.read(json: bytes, limits: limits)
         } catch {
-            throw self.strange("what is no JSON (\(error))")
+            throw self.strange("something that is not JSON (\(error))")
         }
     }
 
@@ -105,7 +105,7 @@ enum Codec {
         do throws(SpecErrors) {
             return try Value(document: node, file: "")
         } catch {
-            throw self.strange("what this command cannot read: \(error)")
+            throw self.strange("something that this command cannot read: \(error)")
         }
     }
 

@@ -164,7 +164,7 @@ struct ControllerClient: Sendable {
             error.connectionErrors.first.map { self.reason($0.error) } ?? "no address of \(error.host) answers"
         case let error as IOError where [ECONNRESET, EPIPE].contains(error.errnoCode): self.closed
         case let error as IOError where error.errnoCode == EAGAIN:
-            "more clients are waiting there than the system lets wait; try again in some seconds"
+            "too many clients are waiting there; try again in some seconds"
         case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
         case let error as HTTPClientError where error == .connectTimeout: "nothing answered within 5 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: self.closed
@@ -177,8 +177,7 @@ struct ControllerClient: Sendable {
         let causes = "it is ending, or has too many connections; try again in some seconds"
         guard self.address.base.hasPrefix("http://") else { return "it closed the connection without an answer: \(causes)" }
         return """
-            it closed the connection without an answer: \(causes). A controller with TLS does so too: it is asked at \
-            https://HOST:PORT
+            it closed the connection without an answer: \(causes). If the controller uses TLS, ask it at https://HOST:PORT
             """
     }
 }

@@ -66,7 +66,7 @@ struct HTTPStoreConnection: StoreConnection {
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
-            return "nobody that we trust has signed its certificate; name the authority in caFile"
+            return "no trusted authority has signed its certificate; name the authority in caFile"
         }
     }
 }

@@ -87,6 +87,6 @@ struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
     }
 
     private static func wrong(_ text: String) -> CommandError {
-        CommandError(.usage, "\(text) is no server: expected HOST:PORT, unix:/PATH, http://HOST:PORT or https://HOST:PORT")
+        CommandError(.usage, "\(text) is not a server: expected HOST:PORT, unix:/PATH, http://HOST:PORT or https://HOST:PORT")
     }
 }

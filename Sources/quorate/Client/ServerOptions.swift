@@ -50,7 +50,7 @@ struct ServerOptions: ParsableArguments {
     func validate() throws {
         for namespace in [self.namespace, self.operatorNamespace].compactMap(\.self) {
             guard !namespace.isEmpty, !namespace.contains("/") else {
-                throw ValidationError("\(quoted(namespace)) is no namespace; leave it out for the default.")
+                throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
             }
         }
         guard !self.kubernetes || self.server == nil else {

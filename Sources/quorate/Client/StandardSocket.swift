@@ -90,7 +90,8 @@ struct StandardSocket {
             throw CommandError(
                 .failed,
                 """
-                \(self.lastResort) is no directory that only you can change: remove it, set XDG_RUNTIME_DIR to one that is, \
+                \(self.lastResort) must be a directory that only you can change: remove it, set XDG_RUNTIME_DIR to such a \
+                directory, \
                 or say where to listen with --listen unix:/PATH
                 """)
         }

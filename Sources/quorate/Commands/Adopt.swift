@@ -66,7 +66,7 @@ struct Adopt: ControllerCommand {
             throw ValidationError("Say where its members are reached: --endpoints http://10.0.0.5:2379")
         }
         for url in self.urls where url.portOfURL == nil || !["http://", "https://"].contains(where: { url.hasPrefix($0) }) {
-            throw ValidationError("\(quoted(url)) is no client URL; one is http://10.0.0.5:2379.")
+            throw ValidationError("\(quoted(url)) is not a client URL; one is http://10.0.0.5:2379.")
         }
         guard !self.inPlace || self.place.engine == nil else {
             throw ValidationError("With --in-place members stay what they are, etcd's own: leave out --engine.")
@@ -126,7 +126,7 @@ struct Adopt: ControllerCommand {
     func run(in context: Context, _ survey: AdoptionSurvey) async throws {
         let urls = self.urls.isEmpty ? survey.processes.flatMap(\.clientURLs) : self.urls
         guard !urls.isEmpty else {
-            throw CommandError(.failed, "no etcd runs on this machine in nobody's care: name --endpoints of its members")
+            throw CommandError(.failed, "found no unmanaged etcd on this machine: name its members with --endpoints")
         }
         let old = try await survey.look(at: urls)
         var wish = try self.wish(in: context)
@@ -187,7 +187,7 @@ struct Adopt: ControllerCommand {
         context.print(["", style.paint("The spec that matches", .bold)])
         context.print(AdoptionView.spec(cluster).split(separator: "\n").map { "  \($0)" })
         guard obstacles.isEmpty else {
-            throw CommandError(.unsafe, "nothing was changed. What is in the way comes first; then look again.")
+            throw CommandError(.unsafe, "nothing was changed. Clear what is in the way, then run this again.")
         }
         context.print("")
         do {

@@ -80,7 +80,7 @@ struct AgentCommand: AsyncParsableCommand {
             "In a pod: the cluster whose member may start there; other data on its volume is left alone.", valueName: "uid"))
     var clusterUID: String?
 
-    @Flag(name: .long, help: "In a pod: have the files there read, and run no member.")
+    @Flag(name: .long, help: "In a pod: only serve the files there, and run no member.")
     var onlyRead = false
 
     func validate() throws {
@@ -122,7 +122,7 @@ struct AgentCommand: AsyncParsableCommand {
                 throw CommandError(
                     .usage,
                     """
-                    this machine has not joined a controller: nothing of that is in \(directory)
+                    this machine has not joined a controller: there is no identity in \(directory)
                       At the controller:  quorate host token
                     """)
             }
@@ -170,7 +170,7 @@ struct AgentCommand: AsyncParsableCommand {
         let reason =
             switch code {
             case EADDRINUSE: "another agent, or another program, listens there"
-            case EADDRNOTAVAIL: "this machine does not have that address now; where it has another for good, join again"
+            case EADDRNOTAVAIL: "this machine does not have that address now; if its address changed for good, join again"
             default: unsafe String(cString: strerror(code))
             }
         return "cannot listen on \(address): \(reason)"

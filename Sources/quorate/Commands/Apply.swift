@@ -107,7 +107,7 @@ struct Apply: ControllerCommand {
             if text != said { context.note(text) }
             said = text
             guard context.clock.uptime() < deadline else {
-                throw StillThere(message: "is still being deleted, and was not applied: do so again when it is gone")
+                throw StillThere(message: "is still being deleted, and was not applied: apply it again when it is gone")
             }
             try await context.clock.sleep(for: .milliseconds(500))
             do {

@@ -8,13 +8,13 @@ struct BringBackOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Bring back only the missing keys that begin so, while the cluster runs.",
+            "Bring back only the missing keys with this prefix, while the cluster runs.",
             discussion: """
                 Keys that are there stay as they are, with whatever was written to them since. "" stands for all keys.
                 """, valueName: "prefix"))
     var prefix: String?
 
-    @Option(name: .long, help: ArgumentHelp("With --prefix: leave away keys that a later revision deleted.", valueName: "n"))
+    @Option(name: .long, help: ArgumentHelp("With --prefix: leave out keys that a later revision deleted.", valueName: "n"))
     var deletedUntil: Int64?
 
     @Flag(name: .long, help: "With --prefix: also bring back keys whose lease has ended, without a lease.")

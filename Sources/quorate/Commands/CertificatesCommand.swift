@@ -61,7 +61,7 @@ struct ClientCertificateCommand: ControllerCommand {
         } catch {
             throw CommandError(.failed, error.description)
         }
-        context.note("\(directory): a certificate for \(self.user), which ends at \(issued.ends)\n")
+        context.note("\(directory): a certificate for \(self.user), which expires at \(issued.ends)\n")
         let urls = Endpoints.urls(of: cluster.status)
         let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
         context.print(
@@ -73,10 +73,10 @@ struct ClientCertificateCommand: ControllerCommand {
 struct RotateAuthority: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "rotate",
-        abstract: "Replace the authority that a cluster's certificates are by, now.",
+        abstract: "Replace a cluster's certificate authority now.",
         discussion: """
             The controller does this by itself long before an authority ends. Members first learn to trust a new authority, \
-            one at a time; then their certificates are by it; the old one is trusted until all that it issued has ended. \
+            one at a time; then it issues their certificates; the old one is trusted until all that it issued has expired. \
             `quorate describe ec NAME` shows how far it is.
 
             Clients need new files right away, by `quorate certificates client NAME`: those from before do not know the new \
@@ -94,12 +94,12 @@ struct RotateAuthority: ControllerCommand {
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
         guard let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) else {
-            throw CommandError(.failed, "\(self.name) has no certificate authority of the controller's")
+            throw CommandError(.failed, "\(self.name) has no certificate authority that the controller manages")
         }
         _ = try await context.client.patch(
             EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(rotateAuthorityAnnotation)":"\#(signer.id)"}}}"#)
         context.print(
-            "\(cluster.reference): another authority takes the place of \(signer.id), member by member; how far that is:  "
+            "\(cluster.reference): another authority takes the place of \(signer.id), member by member; to follow it:  "
                 + "quorate describe ec \(self.name)")
     }
 }

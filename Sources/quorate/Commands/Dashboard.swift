@@ -8,8 +8,8 @@ struct Dashboard: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show clusters in a browser, as they change.",
         discussion: """
-            Serves one page on this machine until Ctrl-C, and prints its address. Who knows the address can look at \
-            everything, and change nothing.
+            Serves one page on this machine until Ctrl-C, and prints its address. Anyone with the address can see everything, \
+            but change nothing.
 
             Examples:
               quorate dashboard

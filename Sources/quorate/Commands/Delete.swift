@@ -4,7 +4,7 @@ internal import Platform
 
 struct Delete: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Delete a cluster or another object, or all that stand in a file.",
+        abstract: "Delete a cluster or another object, or all objects in a file.",
         discussion: """
             Deleting a cluster stops its members. spec.deletionPolicy decides about their data: Retain keeps it, \
             SnapshotThenDelete takes a last snapshot and then removes it, Delete removes it. The command asks first, unless \
@@ -30,7 +30,7 @@ struct Delete: ControllerCommand {
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
-        help: ArgumentHelp("Delete what stands in this file or directory of specs; - is standard input.", valueName: "file"),
+        help: ArgumentHelp("Delete the objects in this file or directory of specs; - is standard input.", valueName: "file"),
         completion: .file())
     var files: [String] = []
 
@@ -119,8 +119,9 @@ struct Delete: ControllerCommand {
             case .stays(let why): context.print("\(name) is being deleted: \(why)")
             case .going(let what):
                 late.append(
-                    "\(name) is still being deleted after \(Human.age(self.timeout.duration)): \(what). That goes on; to wait "
-                        + "for it:  \(departure.waitCommand)")
+                    "\(name) is still being deleted after \(Human.age(self.timeout.duration)): \(what). The deletion "
+                        + "continues; to wait for it:  \(departure.waitCommand)"
+                )
             }
         }
         if !late.isEmpty { throw CommandError(.failed, late.joined(separator: "\n")) }

@@ -69,7 +69,7 @@ struct Get: ControllerCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Of events: only those since 10m for ten minutes ago, or since a time.", valueName: "time"),
+        help: ArgumentHelp("For events: only those since a time, or since 10m for ten minutes ago.", valueName: "time"),
         transform: { try TimeSpan.moment($0, now: SystemClock().now()) })
     var since: Timestamp?
 

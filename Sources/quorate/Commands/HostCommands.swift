@@ -5,7 +5,7 @@ internal import YAML
 
 struct HostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "host", abstract: "Have another machine join, to run members.", subcommands: [HostToken.self])
+        commandName: "host", abstract: "Let another machine join, to run members.", subcommands: [HostToken.self])
 }
 
 struct HostToken: ControllerCommand {

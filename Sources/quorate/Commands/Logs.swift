@@ -28,7 +28,7 @@ struct Logs: ControllerCommand {
     @Flag(name: [.short, .long], help: "Go on with what is written from now on, until Ctrl-C.")
     var follow = false
 
-    @Option(name: .long, help: ArgumentHelp("Only the last lines, so many of each member; -1 stands for all.", valueName: "n"))
+    @Option(name: .long, help: ArgumentHelp("Only this many last lines of each member; -1 for all.", valueName: "n"))
     var tail: Int = -1
 
     @Option(
@@ -45,7 +45,7 @@ struct Logs: ControllerCommand {
     func validate() throws {
         guard self.tail >= -1 else { throw ValidationError("--tail is a number of lines, or -1 for all.") }
         guard !self.follow || !self.previous else {
-            throw ValidationError("A run that is over has nothing more to say: leave out --follow or --previous.")
+            throw ValidationError("A finished run cannot be followed: leave out --follow or --previous.")
         }
         if self.name.contains("/") { _ = try self.clusterName() }
     }

@@ -4,7 +4,7 @@ internal import Platform
 
 struct Pause: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Stop changing a cluster; it goes on running and being watched.",
+        abstract: "Stop changing a cluster; it keeps running, and the controller keeps watching it.",
         discussion: """
             Snapshots and restores that are asked for meanwhile are refused, and so are those that have not begun. A step that \
             the controller has begun is done to its end: the command waits for that, for half a minute at most.
@@ -36,14 +36,14 @@ struct Pause: ControllerCommand {
         }
         context.print("\(cluster.reference) paused; go on with:  quorate resume \(self.name)")
         if let operation = cluster.status.operation {
-            context.note("warning: what is under way stands still as well: \(operation.intent)\n")
+            context.note("warning: this also pauses what is under way: \(operation.intent)\n")
         }
     }
 }
 
 struct Resume: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Keep a paused cluster as its spec says again.",
+        abstract: "Let the controller change a paused cluster again.",
         discussion: """
             Examples:
               quorate resume orders

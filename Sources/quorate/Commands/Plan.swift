@@ -14,7 +14,7 @@ struct PlanCommand: ControllerCommand {
               quorate plan -f orders.yaml
             """)
 
-    @Argument(help: "A cluster's name: shows what the controller has still to do for it.", completion: .names(.clusters))
+    @Argument(help: "A cluster's name: shows what the controller still has to do for it.", completion: .names(.clusters))
     var name: String?
 
     @Option(

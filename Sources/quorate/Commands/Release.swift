@@ -5,7 +5,7 @@ internal import Runtimes
 
 struct Release: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "End the care for a cluster, which runs on as an ordinary etcd cluster.",
+        abstract: "Stop managing a cluster, which runs on as an ordinary etcd cluster.",
         discussion: """
             Without --approve it shows which members there are and what they will lack, and changes nothing; then it ends with \
             code 3. With --approve it writes a systemd unit and its environment for each member of this machine, prints how to \

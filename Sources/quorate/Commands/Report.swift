@@ -5,7 +5,7 @@ internal import Platform
 
 struct Report: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Write what somebody needs who helps with a cluster to one file, without keys, values and secrets.",
+        abstract: "Write a cluster's state, logs and metrics to one file for support, without keys, values and secrets.",
         discussion: """
             The file is a .tar.gz for somebody who helps: what needs attention, the cluster's spec, status, conditions and \
             events, its snapshots, restores and drills, what the controller would do next, the members' logs, and metrics. \
@@ -75,7 +75,7 @@ struct Report: ControllerCommand {
     }
 
     private static func isThere(_ path: String) -> CommandError {
-        CommandError(.usage, "\(path): it is there already; remove it, or give another --output")
+        CommandError(.usage, "\(path): it exists already; remove it, or give another --output")
     }
 
     /// For its owner alone.

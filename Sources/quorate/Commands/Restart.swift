@@ -43,7 +43,7 @@ struct Restart: ControllerCommand {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.get(EtcdCluster.self, name)
         if let order = self.orderUnderWay(in: cluster) {
-            context.note("The same is under way. It is not done twice.\n")
+            context.note("The same restart is already under way, and is not repeated.\n")
             return try await self.follow(order, of: cluster, in: context)
         }
         try self.refuse(cluster)
@@ -123,7 +123,8 @@ struct Restart: ControllerCommand {
         while true {
             let seen = try await context.client.get(EtcdCluster.self, cluster.metadata.name)
             guard seen.metadata.uid == cluster.metadata.uid, seen.metadata.annotations[RestartOrder.annotation] != nil else {
-                throw CommandError(.failed, "\(cluster.reference): the order was taken back; who was not restarted runs on")
+                throw CommandError(
+                    .failed, "\(cluster.reference): the order was withdrawn; members that were not restarted keep running")
             }
             // A later order adds to this one.
             if let restart = seen.status.restart, !order.isNew(after: restart) {

@@ -126,12 +126,13 @@ struct Restore: ControllerCommand {
             context.note("This approves the plan \(plan.metadata.name)\(target).\n")
             try await self.carryOut(plan, in: context)
         case .underWay(let restore):
-            context.note("The same is under way: \(restore.reference). It is not done twice.\n")
+            context.note("The same restore is already under way: \(restore.reference). It is not repeated.\n")
             try await self.follow(restore, isOwn: false, in: context)
         case .done(let restore):
             context.note(
-                "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago. It is not "
-                    + "done twice. To restore once more, begin with:  \(self.command(like: restore))\n")
+                "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago, so it is not "
+                    + "repeated. To restore once more, begin with:  \(self.command(like: restore))\n"
+            )
             context.print(RestoreView.report(restore, now: context.now))
         case .unclear(let other): throw CommandError(.unsafe, RestoreView.question(about: other))
         case .late(let plan): try await self.showAnew(plan, because: plan.status.message, in: context)
@@ -205,7 +206,7 @@ struct Restore: ControllerCommand {
     private func carryOut(_ plan: EtcdRestore, in context: Context) async throws {
         let name = plan.metadata.name
         if plan.spec.approved {
-            context.note("\(plan.reference) was approved before. It is not done twice.\n")
+            context.note("\(plan.reference) was approved before, so it is not repeated.\n")
             return try await self.follow(plan, isOwn: false, in: context)
         }
         if plan.isOver { return try await self.showAnew(plan, because: plan.status.message, in: context) }
@@ -232,7 +233,7 @@ struct Restore: ControllerCommand {
 
     /// Shows what a plan that is no longer carried out comes to now.
     private func showAnew(_ old: EtcdRestore, because reason: String, in context: Context) async throws {
-        context.note("\(old.reference): \(reason)\nThis is what the same comes to now.\n")
+        context.note("\(old.reference): \(reason)\nThis is what the same restore would do now.\n")
         try await self.show(self.order(old.spec.source, old.ago, in: context), in: context)
     }
 

@@ -26,7 +26,7 @@ struct Scale: ControllerCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Wait until the cluster has that many members, for so long at most, such as 10m.", valueName: "time")
+        help: ArgumentHelp("How long to wait for the cluster to have that many members, such as 10m.", valueName: "time")
     )
     var timeout: TimeSpan?
 
@@ -34,7 +34,7 @@ struct Scale: ControllerCommand {
 
     func validate() throws {
         guard try ObjectName(self.kind, self.name, mayBeCluster: true).kind == .cluster else {
-            throw ValidationError("Only clusters have members to scale: quorate scale ec/NAME --replicas \(self.replicas)")
+            throw ValidationError("Only clusters can be scaled: quorate scale ec/NAME --replicas \(self.replicas)")
         }
     }
 
@@ -61,7 +61,7 @@ struct Scale: ControllerCommand {
             progress.show("Scaling", state)
             guard context.clock.uptime() < deadline else {
                 throw CommandError(
-                    .failed, "after \(Human.age(timeout.duration)) \(changed.reference) is not there yet, and goes on: \(state)"
+                    .failed, "after \(Human.age(timeout.duration)), \(changed.reference) is still scaling: \(state)"
                 )
             }
             try await context.clock.sleep(for: Progress.interval)
@@ -86,6 +86,6 @@ struct Scale: ControllerCommand {
         guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
         let differences = note.differences(from: cluster)
         guard let difference = differences.first(where: { $0.hasPrefix("spec.replicas ") }) else { return nil }
-        return "\(difference). It stays so until the file changes there: write \(cluster.spec.replicas) into it too."
+        return "\(difference). It stays so until that part of the file changes: write \(cluster.spec.replicas) into it too."
     }
 }

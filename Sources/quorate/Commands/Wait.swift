@@ -84,7 +84,7 @@ struct Wait: ControllerCommand {
                 return context.print("\(reference) deleted")
             }
             guard context.clock.uptime() < deadline else {
-                throw CommandError(.failed, "\(reference): waited \(self.timeout) in vain: \(state)")
+                throw CommandError(.failed, "\(reference): timed out after \(self.timeout): \(state)")
             }
             try await context.clock.sleep(for: .milliseconds(500))
         }

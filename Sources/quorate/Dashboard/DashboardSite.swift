@@ -75,7 +75,7 @@ struct DashboardSite: Sendable {
         for part in query.split(separator: "&") {
             let words = part.split(separator: "=", omittingEmptySubsequences: false)
             guard words.count == 2, let path = Self.collections[words[0]], let revision = UInt64(words[1]) else {
-                return Self.text(.badRequest, "\(quoted(String(part))) is no collection and its revision")
+                return Self.text(.badRequest, "\(quoted(String(part))) is not a collection and its revision")
             }
             paths.append("\(path)?watch=true&allowWatchBookmarks=true&resourceVersion=\(revision)")
         }
@@ -118,7 +118,7 @@ struct DashboardSite: Sendable {
         var status = stat()
         guard path.hasSuffix(".html"), unsafe lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
             let page = try? Files.read(path)
-        else { return Self.text(.notFound, "The report is no HTML file on this machine: \(path)") }
+        else { return Self.text(.notFound, "The report is not an HTML file on this machine: \(path)") }
         // Its scripts draw it. They can neither ask for anything nor read what this address has.
         let policy = """
             sandbox allow-scripts allow-modals; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'

@@ -96,7 +96,7 @@ struct ControllerStage: DrillStage {
 
     func loseDisk(of member: MemberStatus) async throws {
         guard let directory, member.dataDirectory.hasPrefix(directory.path + "/") else {
-            throw DrillError(.refused, "\(member.dataDirectory) is not a copy's: a drill takes no data that people use")
+            throw DrillError(.refused, "\(member.dataDirectory) does not belong to a copy: a drill never removes data in use")
         }
         try self.disk.removeTree(member.dataDirectory)
     }

@@ -20,10 +20,10 @@ struct DrillOrder: Sendable {
         guard names.count < 2 else {
             throw CommandError(
                 .usage,
-                "one drill has one cluster, and \(names.joined(separator: " and ")) are no scenarios: quorate drill --list")
+                "a drill takes one cluster, and \(names.joined(separator: " and ")) are not scenarios: quorate drill --list")
         }
         guard drills.count < 2 else {
-            throw CommandError(.usage, "the files have \(drills.count) drills; one is held at a time")
+            throw CommandError(.usage, "the files have \(drills.count) drills; run one at a time")
         }
         let name = names.first ?? drills.first?.spec.clusterRef ?? (clusters.count == 1 ? clusters[0].metadata.name : nil)
         guard let name else {

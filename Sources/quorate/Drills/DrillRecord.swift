@@ -20,7 +20,7 @@ struct DrillRecord: Sendable {
                 EtcdDrill(metadata: ObjectMeta(name: ""), spec: spec), for: template ?? spec.clusterRef, at: now)
             let record = DrillRecord(server: server, name: run.metadata.name, template: template)
             try await record.update(client) { status in
-                (status.phase, status.startedAt, status.message) = (.running, now, "It is being held.")
+                (status.phase, status.startedAt, status.message) = (.running, now, "It is running.")
                 (status.results, status.report, status.completedAt) = ([], nil, nil)
             }
             return record

@@ -57,7 +57,7 @@ struct DrillSchedules: Sendable {
         }
         var drill = drill
         (drill.status.phase, drill.status.completedAt) = (.failed, self.clock.now())
-        drill.status.message = "It was not held: \(Orders.unknownCluster(name, near: nil))."
+        drill.status.message = "It did not run: \(Orders.unknownCluster(name, near: nil))."
         _ = try? await objects.update(drill)
         self.log.warning("the drill \(drill.metadata.name): \(drill.status.message)", metadata: ["cluster": "\(name)"])
         return false
@@ -73,7 +73,7 @@ struct DrillSchedules: Sendable {
             let level: Logger.Level = code == 0 ? .info : .warning
             self.log.log(level: level, "the drill \(name) ended with code \(code): quorate describe ed \(name)")
         } catch {
-            self.log.error("the drill \(name) was not held: \(error)")
+            self.log.error("the drill \(name) did not run: \(error)")
         }
     }
 }

@@ -24,7 +24,7 @@ extension DrillCommand {
             let drill = Drill(order.spec, on: stage, isCopy: false, clock: clock, seed: seed) { note(DrillView.line($0)) }
             do {
                 let report = try await Self.untilSignal {
-                    try await drill.run(source: "The drill was held on the cluster itself.")
+                    try await drill.run(source: "The drill ran on the cluster itself.")
                 }
                 await members.close()
                 return report
@@ -57,7 +57,7 @@ extension DrillCommand {
     private static func requireMembersHere(_ cluster: EtcdCluster) throws {
         for member in cluster.status.members {
             guard let pid = member.pid, try MemberProcesses().runs(pid, on: member.dataDirectory) else {
-                throw CommandError(.unsafe, "\(member.name) does not run on this machine: hold the drill where it does")
+                throw CommandError(.unsafe, "\(member.name) does not run on this machine: run the drill where it does")
             }
         }
     }
@@ -67,7 +67,7 @@ extension DrillCommand {
         let name = cluster.metadata.name
         let unsafe = spec.steps.filter { !$0.isSafeLive }.map(\.rawValue)
         guard unsafe.isEmpty else {
-            return "\(unsafe.joined(separator: ", ")) could cost \(name) data or quorum; without --live it is held on a copy"
+            return "\(unsafe.joined(separator: ", ")) could cost \(name) data or quorum; without --live it runs on a copy"
         }
         let ready = cluster.status.readyReplicas
         guard ready >= 3, ready == cluster.spec.replicas, cluster.status.operation == nil else {

@@ -32,7 +32,7 @@ enum CredentialProgram {
         guard signal == 0, code == 0 else {
             let end = signal == 0 ? "ended with code \(code)" : "was ended by signal \(signal)"
             throw KubernetesError(
-                .unauthorized, "\(name), which the kubeconfig names for credentials, \(end); what it wrote stands above")
+                .unauthorized, "\(name), which the kubeconfig names for credentials, \(end); its output is above")
         }
         guard let output else {
             throw KubernetesError(.unauthorized, "\(name) printed more than a megabyte, and no credentials")

@@ -130,7 +130,7 @@ struct HTTPKubernetesConnection: KubernetesConnection {
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return HandshakeFailure.reason(error) ?? text }
-            return "its certificate has ended, or is not by the authority that the credentials name"
+            return "its certificate has expired, or was not issued by the authority that the credentials name"
         }
     }
 }

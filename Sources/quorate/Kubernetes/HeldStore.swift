@@ -18,7 +18,7 @@ final class HeldStore: StoreClient {
     private func open() throws(EtcdError) -> any StoreClient {
         guard self.isOpen else {
             throw EtcdError(
-                .unavailable, "this operator does not hold the lease: another one leads, or none does for some seconds")
+                .unavailable, "this operator does not hold the lease: another one leads, or an election is under way")
         }
         return self.store
     }

@@ -30,7 +30,7 @@ struct KubernetesRunOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "With --kubernetes: look after this namespace alone, and keep the state there; by default after all.",
+            "With --kubernetes: look after this namespace alone, and keep the state there; by default all namespaces.",
             valueName: "name"))
     var namespace: String?
 

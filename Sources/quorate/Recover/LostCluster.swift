@@ -113,7 +113,7 @@ extension LostCluster {
                 let all = members.sorted { $0.key < $1.key }.map { $0.value ? $0.key : "\($0.key) (does not run)" }
                 lines.append("  members: \(all.isEmpty ? "none is left" : all.joined(separator: ", "))")
             } else if cluster.machines.isEmpty {
-                lines.append("  members: none was found here. The controller shows then what can be restored")
+                lines.append("  members: none was found here. The controller will show what can be restored")
             } else {
                 lines.append("  members: on the machines \(cluster.machines.joined(separator: ", "))")
             }

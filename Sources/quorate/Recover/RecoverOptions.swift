@@ -32,7 +32,7 @@ struct RecoverOptions: ParsableArguments {
     @Flag(
         name: .long,
         help: ArgumentHelp(
-            "With --recover: give clusters another certificate authority where the key file of theirs is lost.",
+            "With --recover: give a new certificate authority to clusters whose key file is lost.",
             discussion: """
                 Members learn to trust it one at a time, and the cluster takes writes all the while. Then clients need new \
                 files, by `quorate certificates client NAME`, before `quorate certificates rotate NAME` changes members over.

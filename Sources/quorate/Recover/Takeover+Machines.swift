@@ -24,7 +24,8 @@ extension Takeover {
             try await objects.enter(machines, named: Set(missing))
             return nil
         }
-        return "its members are on \(missing.joined(separator: ", ")), which first join this controller anew: run it with "
+        return
+            "its members are on \(missing.joined(separator: ", ")), which must first join this controller again: run it with "
             + "--join-listen and without --recover, and see quorate host token"
     }
 

@@ -65,8 +65,8 @@ struct Takeover: Sendable {
             guard self.replacesAuthorities else {
                 cluster.obstacle =
                     "the key of its certificate authority cannot be read: \(why). Give a copy of that file with --key-file. "
-                    + "Without one, its members and clients go on until their certificates end, and --new-authority gives it "
-                    + "another authority"
+                    + "Without one, its members and clients go on until their certificates expire, and --new-authority gives "
+                    + "it another authority"
                 return cluster
             }
             do throws(CertificateError) { cluster.identity = try self.identity(of: cluster) } catch {
@@ -83,7 +83,7 @@ struct Takeover: Sendable {
                 throw BackupError(.denied, "\(path) cannot be read: is it yours?")
             }
             guard let record = try? ClusterRecord(file: bytes) else {
-                throw BackupError(.damaged, "\(path) is no whole cluster.json: copy it again, or from another machine")
+                throw BackupError(.damaged, "\(path) is not a whole cluster.json: copy it again, or from another machine")
             }
             return [KeptRecord(record: record, path: path)]
         }

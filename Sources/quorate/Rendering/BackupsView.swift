@@ -16,11 +16,11 @@ enum BackupsView {
             }
         }
         if !report.damaged.isEmpty {
-            lines += ["", style.paint("Damaged, and not restored from", .bold)]
+            lines += ["", style.paint("Damaged, and not used for restores", .bold)]
             lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
         }
         if !report.others.isEmpty {
-            lines += ["", style.paint("Not known to be of this cluster, and left alone", .bold)]
+            lines += ["", style.paint("Not known to belong to this cluster, and left alone", .bold)]
             lines += report.others.map { "  \($0.takenAt)  \($0.uri)" }
         }
         if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
@@ -59,7 +59,7 @@ enum BackupsView {
         guard let window = report.window else { return [] }
         guard window.earliest < window.latest else { return ["The only moment that can be restored is \(window.earliest)."] }
         guard !report.stretches.isEmpty else {
-            return ["What was there when a snapshot was taken can be restored, and no moment in between."]
+            return ["Only the moments of snapshots can be restored, none in between."]
         }
         let head = "Any moment from \(window.earliest) to \(window.latest) can be restored"
         guard !report.gaps.isEmpty else { return ["\(head)."] }
@@ -86,7 +86,7 @@ enum BackupsView {
         let age = Human.age(.seconds(unsent.seconds))
         let rest =
             unsent.revisions.map { "the last \(Human.count(Int(clamping: $0), "revision")), since \(age) ago" }
-            ?? "what came since then, \(age) ago: the bucket has not told yet what it has"
+            ?? "what came since then, \(age) ago: the bucket has not been listed yet"
         return [
             "The bucket alone has it from \(stored.earliest) to \(stored.latest).",
             "Only the controller's machine has \(rest).",

@@ -31,7 +31,8 @@ enum BringBackView {
             let revisions = Set(back.compactMap(\.deletedAt))
             if let first = revisions.min(), let last = revisions.max(), first < last {
                 lines.append(
-                    "They were deleted by revisions \(first) to \(last): --deleted-until \(first) leaves away what went later."
+                    "They were deleted by revisions \(first) to \(last): --deleted-until \(first) leaves out what was deleted "
+                        + "later."
                 )
             }
         }
@@ -44,10 +45,10 @@ enum BringBackView {
             let some = keys.filter { $0.fate == fate }
             return some.isEmpty ? [] : ["\(title):"] + some.map { "  \($0.key)" }
         }
-        var lines = names(.writtenAgain, "Stay as they are, since they were written again after they were deleted")
+        var lines = names(.writtenAgain, "Not changed, since they were written again after they were deleted")
         lines += names(
-            .leaseEnded, "Stay away, since the lease that they were on has ended (--ended-leases puts them without one)")
-        lines += names(.deletedLater, "Stay away, since a later revision deleted them")
+            .leaseEnded, "Not brought back, since their lease has ended (--ended-leases puts them without one)")
+        lines += names(.deletedLater, "Not brought back, since a later revision deleted them")
         let others = [(findings.changed, "changed"), (findings.new, "new")].filter { $0.0 > 0 }
         if !others.isEmpty {
             let what = others.map { Human.count(Int($0.0), "\($0.1) key") }.joined(separator: " and ")

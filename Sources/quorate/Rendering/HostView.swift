@@ -38,7 +38,9 @@ struct HostView {
     private var cordoned: String {
         let spec = self.host.spec
         guard spec.unschedulable || spec.drain else { return "no" }
-        let what = spec.drain ? "its members go to other machines, and none come" : "no new members are placed there"
+        let what =
+            spec.drain
+            ? "its members move to other machines, and no new ones are placed there" : "no new members are placed there"
         return "yes: \(what) until  quorate uncordon \(self.host.metadata.name)"
     }
 
@@ -63,7 +65,7 @@ struct HostView {
         var lines = table.rows.isEmpty ? [] : table.lines(style: self.style, indent: 2)
         // A former member has a place there, and no cluster names it.
         let told = self.host.status.members
-        if told != table.rows.count { lines.append("  the machine itself last told of \(Human.count(told, "member"))") }
+        if told != table.rows.count { lines.append("  the machine itself last reported \(Human.count(told, "member"))") }
         return self.section("Members", lines.isEmpty ? ["  none"] : lines)
     }
 

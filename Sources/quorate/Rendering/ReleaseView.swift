@@ -42,12 +42,13 @@ enum ReleaseView {
             lines.append("  - compacts and defragments: etcd has --auto-compaction-retention, and etcdctl defrag")
         }
         if let ends = cluster.status.tls?.certificateExpiry {
-            lines.append("  - renews certificates: the first ends at \(ends), in \(Human.age(ends - now)). For more time raise")
+            lines.append(
+                "  - renews certificates: the first expires at \(ends), in \(Human.age(ends - now)). For more time raise")
             lines.append(
                 "    spec.tls.certificateLifetime, and then:  quorate certificates rotate \(cluster.metadata.name)")
         }
         if cluster.status.members.contains(where: { !$0.host.isEmpty }) {
-            lines.append("An agent goes on to start members that end: stop it before systemd takes them over.")
+            lines.append("An agent keeps restarting members that exit: stop it before systemd takes them over.")
         }
         return lines
     }

@@ -31,7 +31,7 @@ enum RestoreView {
         if cluster.condition("Quorate")?.status == .true {
             let what = first ? "after the snapshot" : "after that"
             lines.append(
-                "The cluster has quorum now: what is written to it \(what), until the restore begins, would be gone from it.")
+                "The cluster has quorum now: what is written to it \(what), until the restore begins, would be lost.")
         }
         return lines
     }

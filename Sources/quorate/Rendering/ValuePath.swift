@@ -17,7 +17,7 @@ struct ValuePath: Sendable, Hashable {
 
     private(set) var parts: [Part] = []
 
-    static let taken = #"Taken are fields, indexes and [*], such as {.status.phase}, {.items[*].metadata.name}, and {"\n"}."#
+    static let taken = #"It takes fields, indexes and [*], such as {.status.phase}, {.items[*].metadata.name}, and {"\n"}."#
 
     init(_ template: String) throws(ValidationError) {
         var rest = template[...]
@@ -40,7 +40,7 @@ struct ValuePath: Sendable, Hashable {
     private static func part(_ text: Substring) throws(ValidationError) -> Part {
         if text.count > 1, text.first == "\"", text.last == "\"" {
             guard let value = (try? Node.read(json: Array(text.utf8)))?.string else {
-                throw Self.refusal("\(text) is no JSON text")
+                throw Self.refusal("\(text) is not JSON text")
             }
             return .text(value)
         }
@@ -64,7 +64,7 @@ struct ValuePath: Sendable, Hashable {
                 } else if let number = Int(index) {
                     steps.append(.index(number))
                 } else {
-                    throw Self.refusal("[\(index)] is no index")
+                    throw Self.refusal("[\(index)] is not an index")
                 }
             default: throw Self.refusal("{\(text)} is not understood")
             }

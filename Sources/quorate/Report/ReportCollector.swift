@@ -83,7 +83,7 @@ struct ReportCollector: Sendable {
     static func limited<Result: Sendable>(
         to limit: Duration, _ work: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        guard limit > .zero else { throw CommandError(.failed, "no time was left for it") }
+        guard limit > .zero else { throw CommandError(.failed, "the report ran out of time") }
         return try await withThrowingTaskGroup(of: Result?.self) { group in
             group.addTask { try await work() }
             group.addTask {

@@ -51,14 +51,14 @@ struct ReportContents: Sendable {
     mutating func miss(_ what: String, _ why: String) { self.missing.append(self.redaction.text("\(what): \(why)")) }
 
     static let removed = """
-        Taken out: keys and values of etcd, users, passwords, tokens, private keys, and what may be one. There stands \
-        \(Redaction.mark).
+        Taken out: keys and values of etcd, users, passwords, tokens, private keys, and anything that looks like one. They are \
+        replaced by \(Redaction.mark).
         Still in it: names of clusters, members and machines, labels, addresses, and paths of files.
         """
 
     /// What the report begins with: above all, what is wrong.
     func overview(at time: Timestamp) -> String {
-        let missing = self.missing.isEmpty ? "" : "\nCould not be had:\n" + self.missing.map { "  \($0)\n" }.joined()
+        let missing = self.missing.isEmpty ? "" : "\nCould not be collected:\n" + self.missing.map { "  \($0)\n" }.joined()
         let summary = self.summary.isEmpty ? ["", "The controller sees nothing that needs attention."] : self.summary
         let width = (self.files.map(\.name.count).max() ?? 0) + 2
         return """

@@ -30,7 +30,7 @@ extension Draft {
         }
         guard let (member, refusal) = serving ?? self.withheld else { return nil }
         self.block("Everything but starting members", "\(member): \(refusal.words)", until: self.remedy(for: refusal))
-        return self.wait("\(member) answers, and tells the controller nothing: \(refusal.words).", for: .seconds(1))
+        return self.wait("\(member) answers, but the controller cannot read its status: \(refusal.words).", for: .seconds(1))
     }
 
     private func remedy(for refusal: Refusal) -> String {
@@ -61,7 +61,7 @@ extension Draft {
         self.block(
             "Restore", "\(member.name) runs, and refuses the controller: \(refusal.words)",
             until: "it lets the controller in, or a person restores the cluster")
-        return self.wait("\(member.name) refuses the controller, so nothing is restored unasked.", for: .seconds(1))
+        return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
     }
 
     /// The certificate that the controller issues to itself is root's, who may do everything.
@@ -69,7 +69,7 @@ extension Draft {
         if let auth = self.spec.auth { return "\(auth.place) has the password of root" }
         guard let tls = self.spec.tls else { return "spec.auth names the password of root" }
         guard let files = tls.client else {
-            return "every member speaks TLS: then the controller comes as root, by its certificate"
+            return "every member speaks TLS: then the controller logs in as root with its certificate"
         }
         return "the user that \(files.certFile) names as its common name has the role root"
     }

@@ -76,7 +76,7 @@ extension Draft {
             return nil
         }
         guard let seen = self.input.observed.adopted else {
-            return self.wait("The cluster to adopt was not looked at yet.", for: .seconds(1))
+            return self.wait("The cluster to adopt has not been inspected yet.", for: .seconds(1))
         }
         guard let membership = seen.membership, seen.failure == nil else {
             let kept = self.places.filter { $0.process?.data == .present }.map(\.name).joined(separator: ", ")
@@ -171,7 +171,7 @@ extension Draft {
         let isBelieved = self.spec.tls.map { $0.peer != nil || wanted.namesAuthority } ?? false
         return speaksTLS && !isBelieved
             ? (
-                "its members speak TLS with each other, and would not believe new ones",
+                "its members speak TLS with each other, and would not trust new ones",
                 "the spec has tls, and bootstrap.adopt.\(self.isInPods ? "authoritySecret" : "authority") "
                     + "names the authority of its certificates"
             ) : nil
@@ -294,7 +294,7 @@ extension Draft {
         }
         guard self.places.isEmpty else { return self.wait("Waiting for the places of former members to be cleared.") }
         self.event(
-            "AdoptionWithdrawn", "The cluster \(self.status.clusterID ?? "") has its own members alone again.")
+            "AdoptionWithdrawn", "The cluster \(self.status.clusterID ?? "") has only its original members again.")
         let now = self.now
         self.status.adoption?.withdrawnAt = now
         self.status.clusterID = nil
@@ -308,7 +308,7 @@ extension Draft {
         self.block(
             Self.takeOver, "spec.bootstrap.adopt was taken out, and the members of \(self.name) left that cluster again",
             until: "it is put back; or delete \(self.name), and make it anew")
-        return self.wait("The cluster has no members, since it is no longer to take over any.", for: Self.steadyInterval)
+        return self.wait("The cluster has no members, since the adoption was withdrawn.", for: Self.steadyInterval)
     }
 
     /// Takes members of ours out of a cluster whose old members serve it, before ours end: else its quorum might end with them.
@@ -323,7 +323,7 @@ extension Draft {
             let isLost = own.allSatisfy { !$0.isRunning || $0.response?.leader == 0 }
             if isLost, self.memory.absences.quorum ?? .zero >= self.spec.recovery.quorumLossWaitFor { return nil }
             self.block(
-                "Delete", "no quorum of the adopted cluster is seen, so that its new members cannot leave it",
+                "Delete", "the adopted cluster shows no quorum, so its new members cannot leave it",
                 until: "its old members answer")
             return self.startMembers() ?? self.wait("Waiting for the adopted cluster.", for: .seconds(1))
         }
@@ -347,7 +347,8 @@ extension Draft {
         if let change = self.foreignChange(since: adoption) {
             return (
                 "somebody else changed the members of the cluster: \(change)",
-                "they are as before; or, to take them as they are: quorate pause \(self.name), then quorate resume \(self.name)"
+                "the members are as before; or, to accept the change: quorate pause \(self.name), then quorate resume "
+                    + "\(self.name)"
             )
         }
         guard let wanted = self.spec.bootstrap?.adopt else {
@@ -455,7 +456,7 @@ extension Draft {
         let silence = silent.isEmpty ? "it has no leader that answers" : "\(silent.joined(separator: ", ")) do not answer"
         let reason = self.accessFailure ?? silence
         self.block(Self.takeOver, reason, until: "a majority of its members is healthy")
-        return self.wait("The cluster that is taken over has no quorum that is seen: \(reason).", for: .seconds(1))
+        return self.wait("The cluster that is being taken over shows no quorum: \(reason).", for: .seconds(1))
     }
 }
 

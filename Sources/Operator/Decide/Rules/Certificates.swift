@@ -104,7 +104,7 @@ extension Draft {
         guard let signer = authorities.last(where: { $0.signsSince != nil && $0.ends > self.now }) else {
             let why =
                 authorities.isEmpty
-                ? "The cluster's certificates need an authority." : "The authority of the cluster's certificates has ended."
+                ? "The cluster's certificates need an authority." : "The authority of the cluster's certificates has expired."
             return self.act(.makeAuthority(ends: self.now + tls.authorityLifetime, signs: true), why: why)
         }
         let outdated = self.places.filter { member in
@@ -121,7 +121,7 @@ extension Draft {
             .issueCertificates(members: names, ends: self.now + tls.certificateLifetime),
             why: areNew
                 ? "\(names.joined(separator: ", ")) \(names.count == 1 ? "needs" : "need") certificates."
-                : "Certificates are renewed before they end.",
+                : "Certificates are renewed before they expire.",
             yielding: !areNew)
     }
 
@@ -139,11 +139,11 @@ extension Draft {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             self.event(
                 "CertificatesReplaced",
-                "\(member.name) is restarted with certificates by a new authority: clients need new ones.",
+                "\(member.name) is restarted with certificates from a new authority: clients need new ones.",
                 .warning)
             return self.act(
-                .restart(member: start, changes: "with certificates by a new authority", grace: .seconds(5)),
-                why: "The certificates that \(member.name) trusts have ended.")
+                .restart(member: start, changes: "with certificates from a new authority", grace: .seconds(5)),
+                why: "The certificates that \(member.name) trusts have expired.")
         }
         return self.waitForAccess()
     }
@@ -159,7 +159,8 @@ extension Draft {
         if newest.id == signer.id, isAsked || signer.ends - self.now < succession {
             return self.act(
                 .makeAuthority(ends: self.now + tls.authorityLifetime, signs: false),
-                why: isAsked ? "A person asked for another authority." : "The authority \(signer.id) ends at \(signer.ends).")
+                why: isAsked ? "A person asked for another authority." : "The authority \(signer.id) expires at \(signer.ends)."
+            )
         }
         guard let oldest = authorities.first, oldest.id != newest.id else { return nil }
         let unproven = self.view.listed.filter { member in
@@ -175,15 +176,15 @@ extension Draft {
             let changesAt = self.changesAt(from: signer, to: newest, tls)
             if !isAsked, changesAt > self.now {
                 self.block(
-                    "ChangeAuthority", "clients whose files are from before do not know the authority \(newest.id) yet",
-                    until: "they have new files by quorate certificates client \(self.name), and then: "
+                    "ChangeAuthority", "clients with older files do not know the authority \(newest.id) yet",
+                    until: "they got new files from quorate certificates client \(self.name), and you run "
                         + "quorate certificates rotate \(self.name); at the latest \(changesAt)")
                 return nil
             }
             return self.act(.changeAuthority(to: newest.id), why: "Every member trusts the authority \(newest.id).")
         }
         if let end = oldest.neededUntil, min(end, oldest.ends) > self.now { return nil }
-        self.event("AuthorityRemoved", "The authority \(oldest.id) is no longer trusted: all it issued has ended.")
+        self.event("AuthorityRemoved", "The authority \(oldest.id) is no longer trusted: all that it issued has expired.")
         return self.act(.removeAuthority(id: oldest.id), why: "Nothing that the authority \(oldest.id) issued is still in use.")
     }
 
@@ -219,9 +220,9 @@ extension Draft {
             ? "Put a new one into \(file?.key ?? ""): members use it without a restart."
             : self.input.observed.authorityFailure
                 ?? "The controller issues new ones; status.blocked says what stands in its way."
-        if end <= self.now { return ("Expired", "A certificate ended at \(end). \(remedy)") }
+        if end <= self.now { return ("Expired", "A certificate expired at \(end). \(remedy)") }
         let margin = isGiven ? Duration.seconds(14 * 86_400) : tls.certificateLifetime / 6
-        return end - self.now < margin ? ("ExpiresSoon", "A certificate ends at \(end). \(remedy)") : nil
+        return end - self.now < margin ? ("ExpiresSoon", "A certificate expires at \(end). \(remedy)") : nil
     }
 }
 

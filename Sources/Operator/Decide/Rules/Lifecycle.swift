@@ -74,7 +74,7 @@ extension Draft {
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
     }
 
-    private static let sightOfPods = "Kubernetes tells which pods and claims there are"
+    private static let sightOfPods = "Kubernetes lists the pods and claims"
 
     /// Waits while the machine cannot be read: an empty answer proves nothing.
     mutating func waitForSight() -> Turn? {

@@ -69,7 +69,7 @@ extension Draft {
         guard self.areCompactedRowsGone() else { return nil }
         return self.defragment(
             next, endpoint,
-            why: "\(next.name) would win back \((next.response?.dbSize ?? 0) - (next.response?.dbSizeInUse ?? 0)) bytes.",
+            why: "\(next.name) would free \((next.response?.dbSize ?? 0) - (next.response?.dbSizeInUse ?? 0)) bytes.",
             yielding: true)
     }
 
@@ -159,7 +159,7 @@ extension Draft {
         guard self.view.isQuorate else { return nil }
         if self.operation == nil {
             self.event("AlarmRaised", "NOSPACE: a member's database reached its quota.", .warning)
-            self.begin(.freeSpace, step: .compact, intent: "Win back space: compact, defragment, disarm.")
+            self.begin(.freeSpace, step: .compact, intent: "Free space: compact, defragment, disarm.")
         }
         guard self.operation?.type == .defragment, let cycle = self.operation?.startedAt else { return nil }
         if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
@@ -174,7 +174,7 @@ extension Draft {
         for member in self.followersFirst
         where (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle {
             guard let endpoint = member.endpoint else { continue }
-            return self.defragment(member, endpoint, why: "\(member.name) gives back what is free.")
+            return self.defragment(member, endpoint, why: "\(member.name) returns its free pages to the disk.")
         }
         return self.disarm(raised, since: cycle)
     }

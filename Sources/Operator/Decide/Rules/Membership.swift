@@ -57,7 +57,7 @@ extension Draft {
     /// margin is lost.
     private mutating func moveMember() -> Turn? {
         for member in self.differing where !self.isCondemned(member) {
-            self.block("Replace \(member.name)", "its data differed", until: "it is compared anew, and still does")
+            self.block("Replace \(member.name)", "its data differed", until: "its data is compared again, and still differs")
         }
         guard let member = self.moving.first else { return nil }
         guard !self.hasNoFreeHost else {
@@ -203,10 +203,10 @@ extension Draft {
         // A pod on a silent node is told to end when it is retired.
         if process.pid != nil, !process.isUnseen {
             self.operation?.step = .stop
-            return self.act(.stop(members: [name], grace: .seconds(5)), why: "\(name) is no member any more.")
+            return self.act(.stop(members: [name], grace: .seconds(5)), why: "\(name) is no longer a member.")
         }
         self.operation?.step = .retire
-        return self.act(.retire(member: name, label: label), why: "\(name) is no member any more; its data is moved aside.")
+        return self.act(.retire(member: name, label: label), why: "\(name) is no longer a member; its data is moved aside.")
     }
 
     /// No member is added while one is unhealthy: the cluster loses margin for one reason at a time.
@@ -271,7 +271,7 @@ extension Draft {
             }
             if member.isAdopted, member.adopted?.isAsked == false {
                 self.block(
-                    Self.takeOver, "nobody knows how \(member.name) is: it can be reached at no client URL that is known",
+                    Self.takeOver, "the state of \(member.name) is unknown: it answers at no known client URL",
                     until: "spec.bootstrap.adopt.endpoints names one at which it answers")
                 continue
             }
@@ -384,7 +384,7 @@ extension Draft {
         let rest =
             self.wayBackOfRemoved
             ?? (isAway ? "its data is moved aside once its \(place) is back." : "its data was moved aside.")
-        self.event("MemberRemoved", "\(name) is no member any more; \(rest)")
+        self.event("MemberRemoved", "\(name) is no longer a member; \(rest)")
         self.operation = nil
         let isDue = self.view.voters.count < self.spec.replicas || self.isAdopting && self.isAdditionDue
         if isReplaced, isDue { return self.beginAddition(replacing: name) }
@@ -411,7 +411,7 @@ extension Draft {
             "\(names) came back with their \(self.whereabouts), from before the restore. What clients wrote there since is "
                 + "not in the cluster; their data is kept aside.", .warning)
         return self.act(
-            .stop(members: foreign, grace: .seconds(1)), why: "\(names) are of the cluster that a restore replaced.",
+            .stop(members: foreign, grace: .seconds(1)), why: "\(names) belong to the cluster that a restore replaced.",
             yielding: true)
     }
 
@@ -422,11 +422,11 @@ extension Draft {
             let stray = self.view.members.first(where: { $0.process != nil && $0.entry == nil && !$0.isUnseen })
         else { return nil }
         guard self.memory.strays[stray.name] ?? 0 >= 3 else {
-            return self.wait("\(stray.name) is no member; looking once more.", for: .milliseconds(200))
+            return self.wait("\(stray.name) is not a member; looking once more.", for: .milliseconds(200))
         }
         self.begin(
             .removeMember(stray.name, id: nil, isReplaced: false), step: .stop,
-            intent: "Clear the place of \(stray.name), which is no member.")
+            intent: "Clear the place of \(stray.name), which is not a member.")
         return self.continueRemoval()
     }
 
@@ -439,7 +439,7 @@ extension Draft {
         else { return nil }
         self.begin(
             .removeMember(stray.name, id: nil, isReplaced: false), step: .stop,
-            intent: "Clear the place of \(stray.name), which is no member.")
+            intent: "Clear the place of \(stray.name), which is not a member.")
         return self.continueRemoval()
     }
 }

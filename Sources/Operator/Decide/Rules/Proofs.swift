@@ -81,7 +81,8 @@ extension Draft {
             return nil
         }
         return self.act(
-            .proveSnapshot(snapshot, spec.level, order: order), why: "A backup is worth what can be restored from it.",
+            .proveSnapshot(snapshot, spec.level, order: order),
+            why: "A snapshot is verified, to be sure that it can be restored.",
             yielding: true)
     }
 

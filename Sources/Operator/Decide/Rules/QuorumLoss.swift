@@ -47,7 +47,7 @@ extension Draft {
             if self.isLossProven(survivors) { return self.requestAutomaticRestore() }
             if let turn = self.restartSilent(survivors) { return turn }
             self.block(
-                "Restore", "the data of a quorum is there: its members may only be slow",
+                "Restore", "a majority still has its data: those members may just be slow",
                 until: "they stay silent for as long again after a restart, or a person restores the cluster", since: since)
         }
         return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
@@ -92,7 +92,7 @@ extension Draft {
         where member.isRunning && !member.isUnseen && self.longSilence(of: member)?.isAfterStart == false {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             let action = Action.restart(member: start, changes: "as it is silent", grace: .seconds(5))
-            let why = "There is no quorum, and \(member.name) answers nothing."
+            let why = "There is no quorum, and \(member.name) does not answer."
             if let turn = self.act(action, why: why, yielding: true) { return turn }
         }
         return nil

@@ -81,14 +81,14 @@ extension Draft {
             return .notYet(
                 self.act(
                     .enableDowngrade(to: wanted, via: self.view.endpoints),
-                    why: "Members can read each other's data in etcd \(wanted) once the cluster has gone back to it.",
+                    why: "The cluster goes back to etcd \(wanted) first, so that members of that release can read its data.",
                     yielding: true))
         }
         let late = self.view.listed.filter { ($0.storageLevel ?? wanted) > wanted }.map(\.name)
         guard late.isEmpty else {
             self.block(
-                what, "the storage of \(late.joined(separator: ", ")) is not yet as etcd \(wanted) reads it",
-                until: "etcd has taken it back, as a rule within 10 s")
+                what, "the storage of \(late.joined(separator: ", ")) is not yet in the format of etcd \(wanted)",
+                until: "etcd has converted it, usually within 10 s")
             return .notYet(nil)
         }
         return .ready

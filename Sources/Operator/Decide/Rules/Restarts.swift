@@ -34,7 +34,7 @@ extension Draft {
         let isUnderWay = !restart.waiting.isEmpty
         restart.waiting = restart.waiting.filter { self.stillRuns($0.key, as: $0.value) }
         if isUnderWay, restart.waiting.isEmpty {
-            self.event("RestartSucceeded", "The members that were to be restarted have been.")
+            self.event("RestartSucceeded", "The ordered restarts are done.")
         }
         if order.isNew(after: self.status.restart) {
             restart.order = order.text

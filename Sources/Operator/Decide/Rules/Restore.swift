@@ -33,7 +33,7 @@ extension Draft {
     mutating func attend(to restore: EtcdRestore) -> Turn? {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
-        if self.awaitsArchive(restore) { return self.wait("The archive is about to have what the cluster has.") }
+        if self.awaitsArchive(restore) { return self.wait("Waiting for the archive to catch up with the cluster.") }
         switch self.choice(for: restore.spec.source, of: restore, wantsAll: self.bringsBackAll(restore)) {
         case .known(let choice):
             self.memory.attended.remove(restore.metadata.name)
@@ -70,7 +70,7 @@ extension Draft {
             return self.continueRestore()
         case .ask(let action, let why): return self.act(action, why: why)
         case .missing(let message):
-            let without = kept.isEmpty ? "the cluster begins empty" : "the cluster has again what was kept of it"
+            let without = kept.isEmpty ? "the cluster begins empty" : "the cluster starts with the data that was kept"
             self.block(
                 "Bootstrap", "spec.bootstrap.restore cannot be done: \(message)",
                 until: "the snapshot is there; or spec.bootstrap.restore is taken out: then \(without)")
@@ -80,7 +80,7 @@ extension Draft {
 
     /// A snapshot that was read wholly.
     func artifact(for uri: String?, then next: (SnapshotManifest) -> RestoreAnswer) -> RestoreAnswer {
-        let why = "A restore was asked for from a snapshot not read yet."
+        let why = "A restore needs a snapshot that has not been verified yet."
         if let uri {
             if let verified = self.memory.verified[uri] { return next(verified) }
             if let failure = self.memory.failures[Action.verifySnapshot(uri: uri).retryKey], failure.isFinal(at: self.now) {
@@ -178,7 +178,7 @@ extension Draft {
         self.report(.stopping)
         let running = self.view.members.filter(\.isRunning).map(\.name)
         if !running.isEmpty {
-            return self.act(.stop(members: running, grace: .seconds(5)), why: "What runs of the old cluster is stopped first.")
+            return self.act(.stop(members: running, grace: .seconds(5)), why: "The old cluster's members are stopped first.")
         }
         self.operation?.step = .moveAside
         return self.moveDataAside(restoration)
@@ -297,7 +297,7 @@ extension Draft {
             (report.resolved, report.timing, report.sources) = (resolved.words, resolved.timing, resolved.sources)
         }
         if choice.manifest != nil, self.bringsBackAll(restore), restore.spec.source.target == .latest {
-            report.summary += " What the logs of surviving members and the archive hold after it is brought back as well."
+            report.summary += " Later writes in the surviving members' logs and in the archive are brought back as well."
         }
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
         report.summary += self.usersNote(of: choice)
@@ -373,12 +373,13 @@ extension Draft {
         let lost = lastSeen > restored + 1 ? "revisions \(restored + 1) to \(lastSeen)" : "revision \(lastSeen)"
         if lastSeen > restored, isAsked {
             return
-                "revision \(restored) is brought back; \(lost), which came after it, would be gone, and any written after the "
-                + "controller's last look."
+                "revision \(restored) is brought back; \(lost), which came after it, would be gone, as would any written after "
+                + "the controller's last look."
         }
         if lastSeen > restored {
             return
-                "revision \(restored) is brought back; \(lost) may be lost, and any written after the controller's last look."
+                "revision \(restored) is brought back; \(lost) may be lost, as may any written after the controller's last "
+                + "look."
         }
         return "revision \(restored) is brought back; no later revision was seen, but any written after the controller's last "
             + "look would be lost."

@@ -124,7 +124,7 @@ extension Draft {
     private func refusal(of source: RestoreSource, wantsAll: Bool) -> String? {
         switch source.target {
         case .time(let time):
-            if time > self.now { return "\(time.rfc3339) is still to come\(self.windowNote)" }
+            if time > self.now { return "\(time.rfc3339) is in the future\(self.windowNote)" }
             guard source.from == nil else { return nil }
             if let window = self.restorableWindow {
                 // The logs of a lost cluster's members reach further than its archive.
@@ -153,7 +153,7 @@ extension Draft {
     /// Names the newest snapshot that a restore may be made from if it is asked for by its name.
     var othersNote: String {
         guard let other = self.input.observed.snapshots?.others.last else { return "" }
-        return "; \(other.uri) is not known to be of this cluster: name it to restore it all the same"
+        return "; \(other.uri) may belong to another cluster: name it to restore it anyway"
     }
 
     var unreadableStore: String {

@@ -101,7 +101,7 @@ extension Draft {
             self.write(pending)
         }
         return self.act(
-            action, why: "Snapshot \(pending.metadata.name) was asked for; \(source.name) costs least to read.",
+            action, why: "Snapshot \(pending.metadata.name) was asked for; reading it from \(source.name) costs least.",
             yielding: true)
     }
 

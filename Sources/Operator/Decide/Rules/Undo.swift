@@ -43,7 +43,7 @@ extension Draft {
     func undoChoice(of restore: EtcdRestore?) -> RestoreAnswer {
         let aside = self.lastMovedAside
         guard let first = aside.first, first.label != Self.bootstrapLabel else {
-            return .missing("no data that a restore of \(self.name) moved aside is there.\(self.silenceNote)")
+            return .missing("found no data that a restore of \(self.name) moved aside.\(self.silenceNote)")
         }
         return self.resolve(.undo, of: restore, among: [], wantsAll: false, aside: aside)
     }
@@ -52,17 +52,17 @@ extension Draft {
     var silenceNote: String {
         guard let silent = self.input.observed.removed?.silent, !silent.isEmpty else { return "" }
         return
-            " What may have been moved aside on \(silent.joined(separator: ", ")) is not read: it does not answer, or its "
+            " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: it does not answer, or its "
             + "agent is of an earlier version."
     }
 
     static func undoSummary(restored: Int64, since: Int64, lastSeen: Int64) -> String {
         let start = "revision \(restored) is brought back, as it was before the last restore; "
         guard lastSeen > since else {
-            return start + "nothing was written since, but what is written after the controller's last look would be lost."
+            return start + "nothing was written since, but writes after the controller's last look would be lost."
         }
         let lost = lastSeen > since + 1 ? "revisions \(since + 1) to \(lastSeen)" : "revision \(lastSeen)"
-        return start + "\(lost), written since, would be gone, and any written after the controller's last look."
+        return start + "\(lost), written since, would be gone, as would any written after the controller's last look."
     }
 
     // MARK: Cancelling

@@ -16,7 +16,8 @@ extension Draft {
         case (false?, _): return self.enableAuthentication(auth)
         case (true?, .otherwise):
             return self.act(
-                .changeRootPassword(via: self.view.endpoints), why: "\(auth.place) has another password than root.",
+                .changeRootPassword(via: self.view.endpoints),
+                why: "\(auth.place) holds a password that is not root's current one.",
                 yielding: true)
         default: return nil
         }
@@ -27,7 +28,7 @@ extension Draft {
         let manifest = choice.manifest.map { self.memory.verified[$0.uri] ?? $0 }
         guard choice.resolved?.isAuthEnabled ?? manifest?.contents.isAuthEnabled ?? false else { return "" }
         let isRoot = self.spec.auth != nil || self.spec.tls != nil
-        return " Authentication is enabled in it: users and passwords are then as they were"
+        return " Authentication is enabled in it: users and passwords go back to what they were"
             + (isRoot ? "." : ", and the cluster has one member until spec.auth names the password of root.")
     }
 

@@ -90,7 +90,7 @@ public struct DataCheck: Sendable, Hashable {
 
 extension TroubleKind {
     static let memberDiffers = TroubleKind(
-        "MemberDiffers", "A member has other data than the others at the same revision.",
+        "MemberDiffers", "A member's data differs from the others' at the same revision.",
         advice: "Quorate replaces a member that differs from a majority. Where there is no majority, a person decides which "
             + "member is right: quorate restore shows what can be restored.",
         readings: { input in

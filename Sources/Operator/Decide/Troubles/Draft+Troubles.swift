@@ -64,9 +64,10 @@ extension TroubleKind {
         if isKnown { return TroubleVerdict(type: self.type, status: .false, reason: "NotFound", message: "") }
         return readings.contains(.early) || isNew
             ? TroubleVerdict(
-                type: self.type, status: .unknown, reason: "Measuring", message: "It takes some minutes until this is known.")
+                type: self.type, status: .unknown, reason: "Measuring", message: "This will be known in a few minutes.")
             : TroubleVerdict(
-                type: self.type, status: .unknown, reason: "NoFigures", message: "No member tells what this is found by.")
+                type: self.type, status: .unknown, reason: "NoFigures",
+                message: "No member reports the figures that this check needs.")
     }
 }
 

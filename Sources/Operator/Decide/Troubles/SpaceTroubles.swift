@@ -58,17 +58,18 @@ extension TroubleKind {
             let quota = isNear ? "The file has \(FigureText.percent(share)) of its quota; at that writes are refused. " : ""
             return FoundTrouble(
                 reason: "FreePages",
-                message: "\(FigureText.percent(worst.value)) of the database of \(worst.member) are free pages "
-                    + "(\(FigureText.bytes(bytes))), as after a compaction of much that was deleted. \(quota)\(next)",
+                message:
+                    "\(FigureText.percent(worst.value)) of the database of \(worst.member) are free pages "
+                    + "(\(FigureText.bytes(bytes))), as is usual after many deleted keys were compacted. \(quota)\(next)",
                 members: free.names, value: worst.value)
         })
 
     static let diskFilling = TroubleKind(
         "DiskFilling", "The volume that a member's data is on runs full; a member without space stops.",
-        advice: "Remove what else is on the volume, or make it larger.",
+        advice: "Remove other files from the volume, or make it larger.",
         read: { history in history.level { $0.diskFreeBytes } },
         judge: { view in
-            let next = "Remove what else is on the volume, or make it larger. See what takes the space: du -x"
+            let next = "Remove other files from the volume, or make it larger. See what takes the space: du -x"
             let full = view.input.current.filter { view.isFull($0.history.latest) }
             if let least = full.min(by: { $0.history.free < $1.history.free }), view.values.names.contains(least.member) {
                 return FoundTrouble(
