@@ -176,8 +176,10 @@ public struct Agent: Service {
             throw RuntimeError(.refused, "\(place.key) is not a valid cluster for this machine")
         }
         place.dataDirectory = "\(self.clusters)/\(name)"
-        (place.usesHosts, place.pods) = (false, nil)
-        (place.host, place.engine.binaryDirectory) = (self.configuration.host, nil)
+        place.usesHosts = false
+        place.pods = nil
+        place.host = self.configuration.host
+        place.engine.binaryDirectory = nil
         return place
     }
 

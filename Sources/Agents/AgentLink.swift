@@ -136,7 +136,8 @@ struct AgentLink: Sendable {
 
     private func here(_ place: MemberPlace) -> MemberPlace {
         var place = place
-        (place.dataDirectory, place.host) = (self.here(place.dataDirectory), self.name)
+        place.dataDirectory = self.here(place.dataDirectory)
+        place.host = self.name
         return place
     }
 

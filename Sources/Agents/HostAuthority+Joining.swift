@@ -44,8 +44,10 @@ extension HostAuthority: Registrar {
         var object = EtcdHost(
             metadata: ObjectMeta(name: name),
             spec: EtcdHostSpec(address: "\(HostAndPort(host: host, port: request.port))"))
-        (object.metadata.labels, object.metadata.creationTimestamp) = (request.labels, self.clock.now())
-        (object.metadata.uid, object.metadata.finalizers) = (newUID(), [membersFinalizer])
+        object.metadata.labels = request.labels
+        object.metadata.creationTimestamp = self.clock.now()
+        object.metadata.uid = newUID()
+        object.metadata.finalizers = [membersFinalizer]
         object.metadata.annotations[machineAnnotation] = request.machine.map { String($0.prefix(64)) }
         object.metadata.generation = 1
         do throws(ObjectStoreError) {

@@ -88,7 +88,8 @@ extension Hosts {
                 // Another machine has the name by now: what was seen on the former one is not there.
                 state.places = state.places.filter { $0.value.host != name }
             }
-            (state.machines, state.lookedAt) = (machines, self.clock.uptime())
+            state.machines = machines
+            state.lookedAt = self.clock.uptime()
         }
     }
 
@@ -118,9 +119,11 @@ extension Hosts {
         var host = machine.host
         let isReady = machine.failure == nil
         if host.status.ready != isReady || host.status.since == nil { host.status.since = self.clock.now() }
-        (host.status.ready, host.status.message) = (isReady, machine.failure ?? "")
+        host.status.ready = isReady
+        host.status.message = machine.failure ?? ""
         if let state = machine.state {
-            (host.status.members, host.status.version) = (state.members, state.version)
+            host.status.members = state.members
+            host.status.version = state.version
             // A write for every byte would be many.
             if abs(host.status.free - state.freeBytes) > max(64 << 20, host.status.free / 50) {
                 host.status.free = state.freeBytes

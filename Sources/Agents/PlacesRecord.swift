@@ -60,8 +60,12 @@ struct PlacesRecord: StoredObject {
     static func lasting(_ members: [MemberProcess]) -> [MemberProcess] {
         members.map { member in
             var member = member
-            (member.startedAt, member.lastWords) = (nil, nil)
-            (member.ending, member.installed, member.clients, member.space) = (nil, nil, nil, nil)
+            member.startedAt = nil
+            member.lastWords = nil
+            member.ending = nil
+            member.installed = nil
+            member.clients = nil
+            member.space = nil
             return member
         }
     }

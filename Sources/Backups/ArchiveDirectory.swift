@@ -100,7 +100,9 @@ public struct ArchiveDirectory: Sendable {
         try self.noting(Self.startName, in: &catalog) { catalog throws(BackupError) in
             let path = "\(self.path)/\(Self.startName)"
             let start = try ArchiveStart(decoding: try self.read(path, limit: 1 << 20, disk, gone: .conflict), of: path)
-            (catalog.start, catalog.head, catalog.first) = (start.after, start.previous, start.first)
+            catalog.start = start.after
+            catalog.head = start.previous
+            catalog.first = start.first
             if !all.contains(start.first) { catalog.damaged[start.first] = "is missing, though the archive begins with it" }
         }
     }

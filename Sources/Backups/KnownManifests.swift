@@ -38,7 +38,9 @@ public final class KnownManifests: Sendable {
             state.recent[path] = directory
             state.looks += 1
             guard state.looks > 100 * state.recent.count else { return }
-            (state.older, state.recent, state.looks) = (state.recent, [:], 0)
+            state.older = state.recent
+            state.recent = [:]
+            state.looks = 0
         }
     }
 }

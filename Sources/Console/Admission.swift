@@ -192,7 +192,8 @@ extension EtcdCluster: AdmittedResource {
     /// A deletion may wait for a last snapshot, which needs room, or for its owner to do without.
     public static func concernsDeletion(_ old: EtcdClusterSpec, _ new: EtcdClusterSpec) -> Bool {
         var changed = old
-        (changed.deletionPolicy, changed.backup) = (new.deletionPolicy, new.backup)
+        changed.deletionPolicy = new.deletionPolicy
+        changed.backup = new.backup
         return changed == new
     }
 

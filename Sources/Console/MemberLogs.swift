@@ -165,7 +165,9 @@ struct MemberLogStream: Sendable {
                 let lines = try reader.next()
                 return (reader, lines)
             }
-            (source.reader, source.lines, source.hasEnded) = (next, (lines ?? [])[...], lines == nil)
+            source.reader = next
+            source.lines = (lines ?? [])[...]
+            source.hasEnded = lines == nil
         } catch {
             // Who follows goes on once the machine answers again. Nobody else should take a part for the whole.
             if !self.follows { throw error }

@@ -70,7 +70,8 @@ struct SpecRecord: StoredObject, Hashable {
     mutating func hear(_ says: SpecStatement, in file: String, on machine: String, isNoted: Bool) -> Verdict {
         let last = self.word(of: machine)
         var word = last ?? Word(machine: machine, file: file, number: 0)
-        (word.file, word.refused) = (file, nil)
+        word.file = file
+        word.refused = nil
         defer {
             word.says = says
             self.put(word)
@@ -96,7 +97,8 @@ struct SpecRecord: StoredObject, Hashable {
     /// Takes down that what a file says was refused. It stays news, but not for an object that is made later.
     mutating func refuse(_ says: SpecStatement, in file: String, on machine: String) {
         var word = self.word(of: machine) ?? Word(machine: machine, file: file, number: self.statements.last?.number ?? 0)
-        (word.file, word.refused) = (file, says)
+        word.file = file
+        word.refused = says
         self.put(word)
     }
 

@@ -35,7 +35,8 @@ extension EtcdCluster {
         }
         copy.spec.backup = backup
         if var tls = copy.spec.tls, tls.client != nil || tls.peer != nil {
-            (tls.client, tls.peer) = (nil, nil)
+            tls.client = nil
+            tls.peer = nil
             copy.spec.tls = tls
             notes.append("The copy has certificates of its own, not those in \(self.metadata.name)'s spec.tls.")
         }

@@ -52,7 +52,8 @@ public struct Drill: Sendable {
             throw error
         }
         report.duration = clients.elapsed
-        (report.marks, report.members) = (journal.marks, journal.members)
+        report.marks = journal.marks
+        report.members = journal.members
         let decisions = (try? await self.stage.decisions(since: report.startedAt)) ?? []
         report.decisions = decisions.map { decision in
             DrillDecision(

@@ -69,7 +69,8 @@ final class WatchBuffer: Sendable {
                 if !state.responses.isEmpty {
                     let responses = Array(state.responses)
                     state.responses.removeAll()
-                    (wasHeldBack, state.isHeldBack) = (state.isHeldBack, false)
+                    wasHeldBack = state.isHeldBack
+                    state.isHeldBack = false
                     return .success(responses)
                 }
                 if let end = state.end { return .failure(end) }

@@ -233,7 +233,8 @@ extension MemberChannel {
         } catch {
             var failure = CallFailure(error, of: self.endpoint, CallProgress(), timeout: limit, over: nil)
             // The call itself was not sent.
-            (failure.error.isUnsent, failure.isRepeatable) = (true, true)
+            failure.error.isUnsent = true
+            failure.isRepeatable = true
             throw failure
         }
     }

@@ -129,7 +129,8 @@ final class CallCounter {
             counts.methods[place].handled = Array(self.handled[(place * 17)..<(place * 17 + 17)])
             if !self.durations.isEmpty { counts.methods[place].durations = self.durations[place] }
         }
-        (counts.receivedBytes, counts.sentBytes) = (self.receivedBytes, self.sentBytes)
+        counts.receivedBytes = self.receivedBytes
+        counts.sentBytes = self.sentBytes
         return counts
     }
 }

@@ -100,7 +100,8 @@ public final class HTTPServer: Sendable {
         }
         let isOpen = self.state.withLock { state in
             precondition(state.listeners.isEmpty && !state.isDown, "a server starts once")
-            (state.listeners, state.ticks) = (listeners, ticks)
+            state.listeners = listeners
+            state.ticks = ticks
             return state.isOpen
         }
         if isOpen { Self.open(listeners) }

@@ -44,7 +44,9 @@ public final class KubernetesClient: Sendable {
             } catch {
                 // The first page's version was compacted away before the last page: take all in one.
                 guard error.code == .gone, request.query["continue"] != nil else { throw error }
-                (request.query["continue"], request.query["limit"], items) = (nil, nil, [])
+                request.query["continue"] = nil
+                request.query["limit"] = nil
+                items = []
                 continue
             }
             // Items of the server's own kinds do not say what they are.
@@ -183,7 +185,8 @@ extension Limits {
     /// Answers have up to 500 objects of up to some hundred kilobytes.
     static let kubernetes: Limits = {
         var limits = Limits()
-        (limits.size, limits.nodes) = (256 << 20, 20_000_000)
+        limits.size = 256 << 20
+        limits.nodes = 20_000_000
         return limits
     }()
 }

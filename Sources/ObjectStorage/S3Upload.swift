@@ -116,7 +116,8 @@ final class S3Upload: BackupUpload {
             try self.requireOpen(state)
             guard state.id != nil else {
                 let file = try self.files.put(self.name, state.buffer, if: .absent)
-                (state.isOver, state.buffer) = (true, [])
+                state.isOver = true
+                state.buffer = []
                 return file
             }
             if state.buffer.count > 0 { try self.sendPart(&state) }
@@ -154,7 +155,8 @@ final class S3Upload: BackupUpload {
     func abandon() {
         self.state.withLock { state in
             guard !state.isOver else { return }
-            (state.isOver, state.buffer) = (true, [])
+            state.isOver = true
+            state.buffer = []
             // Parts that arrive later than this would stay.
             while state.onTheirWay > 0 { try? self.receive(&state) }
             // What stays all the same is swept a day later.

@@ -97,7 +97,8 @@ enum BackupAccount {
         }
         guard let damage = known.damage else { return }
         for place in report.snapshots.indices {
-            (report.snapshots[place].isRemovedNext, report.snapshots[place].keptUntil) = (false, nil)
+            report.snapshots[place].isRemovedNext = false
+            report.snapshots[place].keptUntil = nil
         }
         report.notes.append(
             "\(damage.snapshot) is damaged: nothing is removed before a newer snapshot has proven to be good")

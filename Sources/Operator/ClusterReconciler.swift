@@ -238,7 +238,9 @@ public final class ClusterReconciler: Sendable {
             _ = try await self.objects.update(snapshot)
         }
         for var restore in requests.restores {
-            (restore.status.phase, restore.status.message, restore.status.completedAt) = (.failed, "Not done: \(reason).", now)
+            restore.status.phase = .failed
+            restore.status.message = "Not done: \(reason)."
+            restore.status.completedAt = now
             _ = try await self.objects.update(restore)
         }
     }
@@ -369,8 +371,10 @@ extension EtcdClusterStatus {
         for index in (status.tls?.authorities ?? []).indices { status.tls?.authorities[index].neededUntil = nil }
         if status.backup.archiveLag != nil { status.backup.archiveLag = ArchiveLag(revisions: 0, seconds: 0) }
         for index in status.members.indices {
-            (status.members[index].dbSize, status.members[index].dbSizeInUse) = (0, 0)
-            (status.members[index].raftIndex, status.members[index].raftTerm) = (0, 0)
+            status.members[index].dbSize = 0
+            status.members[index].dbSizeInUse = 0
+            status.members[index].raftIndex = 0
+            status.members[index].raftTerm = 0
             status.members[index].errors = []
         }
         // What a file says wrong changes with the file alone, and is read by who has just saved it.
@@ -378,7 +382,8 @@ extension EtcdClusterStatus {
             status.conditions[index].message = ""
         }
         for index in status.blocked.indices {
-            (status.blocked[index].reason, status.blocked[index].unblockedWhen) = ("", "")
+            status.blocked[index].reason = ""
+            status.blocked[index].unblockedWhen = ""
             status.blocked[index].since = Timestamp(seconds: 0)
         }
         return status

@@ -310,7 +310,9 @@ struct SimulatedDiskState: Sendable {
     func afterCrash(_ kind: CrashKind) -> SimulatedDiskState {
         var random = SeededRandom(seed: self.seed ^ (UInt64(self.operationCount) &* 0x9E37_79B9) ^ kind.salt)
         var result = SimulatedDiskState(seed: random.next(), capacity: .max)
-        (result.files, result.directories, result.nextNumber) = (self.files, self.directories, self.nextNumber)
+        result.files = self.files
+        result.directories = self.directories
+        result.nextNumber = self.nextNumber
         let lastWrite = self.unsynced.lastIndex { if case .data(_, .write) = $0 { true } else { false } }
         for (index, operation) in self.unsynced.enumerated() {
             for kept in kind.kept(of: operation, isLastWrite: index == lastWrite, &random) {

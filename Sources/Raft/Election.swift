@@ -53,7 +53,8 @@ extension RaftNode {
             request = RaftMessage(.vote, term: self.term)
         }
         let last = self.log.last
-        (request.index, request.logTerm) = (last.index, last.term)
+        request.index = last.index
+        request.logTerm = last.term
         if campaign == .transfer { request.context = Self.transferContext }
         for id in self.tracker.voters {
             if id == self.id {

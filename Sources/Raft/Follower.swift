@@ -22,7 +22,8 @@ extension RaftNode {
             let hint = self.log.conflict(before: min(message.index, self.log.lastIndex), term: message.logTerm)
             response.index = message.index
             response.reject = true
-            (response.rejectHint, response.logTerm) = (hint.index, hint.term)
+            response.rejectHint = hint.index
+            response.logTerm = hint.term
             return self.send(response)
         }
         if planted(.replacesWhatItHas) { self.log.append(message.entries) }

@@ -125,7 +125,9 @@ extension RaftNode {
             message.entries = ready.entries
             message.snapshot = ready.snapshot
             if let hardState = ready.hardState {
-                (message.term, message.vote, message.commit) = (hardState.term, hardState.vote, hardState.commit)
+                message.term = hardState.term
+                message.vote = hardState.vote
+                message.commit = hardState.commit
             }
             message.responses = afterAppend
             // After the leader's own acknowledgement, which then finds the entries' terms still in memory.
@@ -151,7 +153,8 @@ extension RaftNode {
         var message = RaftMessage(.storageAppendResponse, to: self.id, from: Self.appendStorage, term: self.term)
         if !self.log.unstable.isEmpty {
             let last = self.log.last
-            (message.index, message.logTerm) = (last.index, last.term)
+            message.index = last.index
+            message.logTerm = last.term
         }
         message.snapshot = ready.snapshot
         return message

@@ -21,7 +21,8 @@ extension RaftNode {
         guard evenIfEmpty || !entries.isEmpty else { return false }
         let (count, bytes) = (entries.count, entries.payloadSize)
         var message = RaftMessage(.append, to: self.tracker.members[position].id)
-        (message.index, message.logTerm) = (next - 1, term)
+        message.index = next - 1
+        message.logTerm = term
         message.entries = entries
         message.commit = self.log.committed
         self.send(message)

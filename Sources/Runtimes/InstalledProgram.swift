@@ -55,7 +55,8 @@ extension ProcessRuntime {
         var lookup = self.lookups[choice] ?? ProgramLookup(files: [], end: now, engine: nil)
         guard lookup.files != files || lookup.end <= now else { return lookup.engine }
         if lookup.files != files { lookup.engine = nil }
-        (lookup.files, lookup.end) = (files, now + .seconds(600))
+        lookup.files = files
+        lookup.end = now + .seconds(600)
         self.lookups[choice] = lookup
         Task {
             let engine = try? await self.engine(for: choice)

@@ -215,7 +215,9 @@ extension ProcessRuntime {
             throw RuntimeError(.refused, "\(member) lost its place while its data was written")
         }
         // Write the record first, so that it always describes the data in place.
-        (current.origin, current.originReport, current.stopped) = (origin, report, true)
+        current.origin = origin
+        current.originReport = report
+        current.stopped = true
         try directory.write(current, on: self.disk)
         try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.rename(written, to: directory.data)

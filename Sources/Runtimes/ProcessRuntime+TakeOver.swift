@@ -166,7 +166,10 @@ extension ProcessRuntime {
         var record = MemberRecord(
             name: member, host: client.host, clientPort: client.port, peerPort: peer.port,
             created: self.clock.now().description, owner: cluster.owner)
-        (record.ran, record.engineVersion, record.security, record.taken) = (true, now.version, taken.security, taken)
+        record.ran = true
+        record.engineVersion = now.version
+        record.security = taken.security
+        record.taken = taken
         try directory.write(record, on: self.disk)
         // The next look does it where this cannot.
         try? registry.renew(record, of: directory)

@@ -182,7 +182,8 @@ public actor ProcessRuntime: Runtime {
             // The origin of lost data no longer matters.
             origin: data == .present ? record.originReport : nil, security: record.security,
             certificates: record.certificates)
-        (member.lastTuning, member.lastEngine) = (record.lastStart?.options.tuning, record.lastStart?.cluster.engine)
+        member.lastTuning = record.lastStart?.options.tuning
+        member.lastEngine = record.lastStart?.cluster.engine
         if let taken = record.taken {
             member.isTakenOver = process?.isTakenOver
             (member.tuning, member.lastTuning) = (

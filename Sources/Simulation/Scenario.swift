@@ -59,7 +59,8 @@ public struct Scenario: Sendable, CustomStringConvertible {
     /// A cluster that takes the place of one that runs.
     private static func adoption(_ name: String, of members: Int, losesContact: Bool = false) -> Scenario {
         var scenario = Scenario(name, replicas: 3, steps: [.write(3)])
-        (scenario.adopted, scenario.losesContact) = (members, losesContact)
+        scenario.adopted = members
+        scenario.losesContact = losesContact
         return scenario
     }
 

@@ -257,7 +257,8 @@ enum Controller {
     @inline(never)
     static func show(_ recovery: RecoveryRun, _ options: RunOptions) async throws -> CommandError {
         var options = options
-        (options.logFormat, options.logLevel) = (options.logFormat ?? .text, "warning")
+        options.logFormat = options.logFormat ?? .text
+        options.logLevel = "warning"
         let (clock, connector) = (SystemClock(), GRPCConnector())
         let log = self.logger(options, isLive: false, clock: clock)
         let directory = "\(options.dataDirectory)/store"

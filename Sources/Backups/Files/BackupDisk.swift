@@ -31,7 +31,8 @@ public struct BackupDisk: Disk {
     /// Whoever reads one that has changed since then fails.
     func forOneLook() -> BackupDisk {
         var disk = self
-        (disk.listings, disk.opensListed) = (Listings(), true)
+        disk.listings = Listings()
+        disk.opensListed = true
         return disk
     }
 

@@ -201,17 +201,23 @@ extension AdmittedResource {
         switch Self.self {
         case is EtcdSnapshot.Type:
             var snapshot = EtcdSnapshot(metadata: metadata, spec: EtcdSnapshotSpec(clusterRef: ""))
-            (snapshot.status.phase, snapshot.status.reason) = (.failed, reason)
-            (snapshot.status.message, snapshot.status.completedAt) = (refusal, now)
+            snapshot.status.phase = .failed
+            snapshot.status.reason = reason
+            snapshot.status.message = refusal
+            snapshot.status.completedAt = now
             return snapshot.document["status"]
         case is EtcdRestore.Type:
             var restore = EtcdRestore(metadata: metadata, spec: EtcdRestoreSpec(clusterRef: ""))
-            (restore.status.phase, restore.status.reason) = (.failed, reason)
-            (restore.status.message, restore.status.completedAt) = (refusal, now)
+            restore.status.phase = .failed
+            restore.status.reason = reason
+            restore.status.message = refusal
+            restore.status.completedAt = now
             return restore.document["status"]
         default:
             var drill = EtcdDrill(metadata: metadata, spec: EtcdDrillSpec(clusterRef: "", steps: []))
-            (drill.status.phase, drill.status.message, drill.status.completedAt) = (.failed, refusal, now)
+            drill.status.phase = .failed
+            drill.status.message = refusal
+            drill.status.completedAt = now
             return drill.document["status"]
         }
     }

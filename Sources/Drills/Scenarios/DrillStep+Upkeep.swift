@@ -99,7 +99,8 @@ extension DrillStep {
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 var rule = DefragmentationSpec()
-                (rule.minFragmentation, rule.minReclaim) = (1, 4 << 20)
+                rule.minFragmentation = 1
+                rule.minReclaim = 4 << 20
                 spec.maintenance.defragmentation = rule
             }
         } until: { cluster in

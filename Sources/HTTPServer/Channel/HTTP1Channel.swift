@@ -141,7 +141,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         case .whole(let bytes): head.headers.replaceOrAdd(name: "content-length", value: "\(bytes.count)")
         case .stream where isHead || request.version != .http1_1:
             // It ends with the connection: HTTP/1.0 knows no chunks, and the last one would be a body.
-            (head.version, self.isLast) = (.http1_0, true)
+            head.version = .http1_0
+            self.isLast = true
         case .stream: break
         }
         if self.isLast { head.headers.replaceOrAdd(name: "connection", value: "close") }

@@ -23,8 +23,11 @@ struct KeyQueue: Sendable {
     /// Whose key is the first, or the last of those that were created up to a revision.
     func request(lastUpTo revision: Int64? = nil) -> RangeRequest {
         var request = RangeRequest()
-        (request.key, request.rangeEnd, request.limit) = (self.prefix, self.end, 1)
-        (request.sortTarget, request.sortOrder) = (.create, revision == nil ? .ascend : .descend)
+        request.key = self.prefix
+        request.rangeEnd = self.end
+        request.limit = 1
+        request.sortTarget = .create
+        request.sortOrder = revision == nil ? .ascend : .descend
         request.maxCreateRevision = revision ?? 0
         return request
     }
@@ -62,7 +65,9 @@ struct KeyQueue: Sendable {
             return false
         }
         var request = WatchCreateRequest()
-        (request.key, request.rangeEnd, request.startRevision) = (key, end, revision)
+        request.key = key
+        request.rangeEnd = end
+        request.startRevision = revision
         stream.send(WatchRequest.create(request).encoded())
         let status = await stream.status()
         if outcome.status == .ok { return }
@@ -97,7 +102,9 @@ extension OwnCalls {
         if key: [UInt8], createdAt revision: Int64, then: [RequestOp], else: [RequestOp] = [], as who: Credentials?
     ) async throws(GRPCStatus) -> TxnResponse {
         var compare = Compare()
-        (compare.key, compare.target, compare.operand) = (key, .create, .createRevision(revision))
+        compare.key = key
+        compare.target = .create
+        compare.operand = .createRevision(revision)
         return try await self.ask(
             "/etcdserverpb.KV/Txn", TxnRequest(compare: [compare], success: then, failure: `else`), as: who)
     }

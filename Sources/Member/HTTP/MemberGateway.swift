@@ -117,7 +117,8 @@ private final class AnswerPipe: Sendable {
                         state.taker = nil
                         return (taker, true)
                     }
-                    (state.item, state.giver) = (.message(message), giver)
+                    state.item = .message(message)
+                    state.giver = giver
                     return (nil, nil)
                 }
                 taker?.resume(returning: .message(message))

@@ -131,7 +131,8 @@ public final class MemberServer: Sendable {
                     let remarks = parts.remarks
                     var core = MemberCore(parts, configuration, uptime: clock.uptime())
                     core.clock = clock
-                    (core.tokenVerifier, core.tokenLifetime) = (security.tokens, configuration.authTokenLifetime)
+                    core.tokenVerifier = security.tokens
+                    core.tokenLifetime = configuration.authTokenLifetime
                     let transport = PeerTransport(
                         configuration, core.identity, remotes: joined?.members ?? [], disk: disk, group: group,
                         mailbox: services.mailbox, security: security, meter: services.peers)

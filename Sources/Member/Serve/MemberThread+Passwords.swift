@@ -64,10 +64,12 @@ extension AuthCall {
         let hash = Base64.encode(Array(hash.utf8))
         switch self {
         case .userAdd(var request):
-            (request.password, request.hashedPassword) = ("", hash)
+            request.password = ""
+            request.hashedPassword = hash
             return .userAdd(request)
         case .userChangePassword(var request):
-            (request.password, request.hashedPassword) = ("", hash)
+            request.password = ""
+            request.hashedPassword = hash
             return .userChangePassword(request)
         default: return self
         }

@@ -56,8 +56,10 @@ struct ServingSecurity: Sendable {
         // Authorities alone already ask for a certificate.
         let isAsked = security.requiresCertificate || security.trustedAuthoritiesFile != nil
         var rules = ServerSecurity.Rules(files: files, requiresCertificate: isAsked)
-        (rules.allowedNames, rules.allowedHosts) = (security.allowedNames, security.allowedHosts)
-        (rules.comparesAddress, rules.cipherSuites) = (comparesAddress, configuration.cipherSuites)
+        rules.allowedNames = security.allowedNames
+        rules.allowedHosts = security.allowedHosts
+        rules.comparesAddress = comparesAddress
+        rules.cipherSuites = configuration.cipherSuites
         rules.protocols = protocols
         rules.minimumVersion = TLSVersion(configuration.minimumTLSVersion)
         rules.maximumVersion = configuration.maximumTLSVersion.map(TLSVersion.init)
@@ -98,7 +100,8 @@ private struct AutomaticCertificates {
         }
         let directory = "\(self.configuration.dataDirectory)/fixtures/\(kind)"
         var own = MemberConfiguration.Security()
-        (own.certificateFile, own.keyFile) = ("\(directory)/cert.pem", "\(directory)/key.pem")
+        own.certificateFile = "\(directory)/cert.pem"
+        own.keyFile = "\(directory)/key.pem"
         own.isAutomatic = true
         do throws(DiskError) {
             if try self.isGood("\(directory)/cert.pem"), try self.disk.stat("\(directory)/key.pem") != nil { return own }

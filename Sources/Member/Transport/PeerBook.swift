@@ -31,8 +31,10 @@ final class PeerBook: Sendable {
 
     func write(_ members: [ClusterMember], removed: [UInt64], _ version: PeerVersion, isDowngradeEnabled: Bool) {
         self.page.withLock { page in
-            (page.members, page.removed) = (members, Set(removed))
-            (page.version, page.isDowngradeEnabled) = (version, isDowngradeEnabled)
+            page.members = members
+            page.removed = Set(removed)
+            page.version = version
+            page.isDowngradeEnabled = isDowngradeEnabled
             // From here on the log says who is there.
             if members.contains(where: { $0.id == self.memberID }) { page.remotes = [:] }
         }

@@ -27,7 +27,8 @@ extension Chronicle {
     /// The peer is called again and again, so that this comes often while it is away.
     mutating func failed(_ id: UInt64, _ url: String, _ reason: String, at uptime: Duration) -> [MemberLogLine] {
         var reach = self.reaches[id] ?? PeerReach()
-        (reach.url, reach.reason) = (url, reason)
+        reach.url = url
+        reach.reason = reason
         // One that only starts again is back sooner.
         if reach.failing == nil { reach.failing = Lasting(since: uptime, patience: self.electionTimeout) }
         self.reaches[id] = reach

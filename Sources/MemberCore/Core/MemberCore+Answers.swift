@@ -59,15 +59,25 @@ extension MemberCore {
         var figures = MemberFigures()
         figures.level = self.configuration.level
         figures.features = self.configuration.features
-        (figures.members, figures.removedMembers) = (self.store.members.map(\.id), self.store.removedMembers)
-        (figures.memberID, figures.leader, figures.isLearner) = (self.identity.memberID, self.leader, self.isLearner)
-        (figures.committed, figures.applied) = (self.raft.committed, self.store.appliedIndex)
-        (figures.pending, figures.counts) = (self.proposals.count, self.counts)
-        (figures.clusterVersion, figures.quotaBytes) = (self.store.clusterVersion, self.files.quotaBytes)
-        (figures.databaseBytes, figures.databaseBytesInUse) = (self.files.sizeBytes, self.files.inUseBytes)
-        (figures.store, figures.alarms) = (self.store.counts, self.store.alarms)
-        (figures.revision, figures.compactRevision) = (self.store.revision, self.store.compactRevision)
-        (figures.watches, figures.slowWatches) = (self.store.watchCount, self.store.slowWatchCount)
+        figures.members = self.store.members.map(\.id)
+        figures.removedMembers = self.store.removedMembers
+        figures.memberID = self.identity.memberID
+        figures.leader = self.leader
+        figures.isLearner = self.isLearner
+        figures.committed = self.raft.committed
+        figures.applied = self.store.appliedIndex
+        figures.pending = self.proposals.count
+        figures.counts = self.counts
+        figures.clusterVersion = self.store.clusterVersion
+        figures.quotaBytes = self.files.quotaBytes
+        figures.databaseBytes = self.files.sizeBytes
+        figures.databaseBytesInUse = self.files.inUseBytes
+        figures.store = self.store.counts
+        figures.alarms = self.store.alarms
+        figures.revision = self.store.revision
+        figures.compactRevision = self.store.compactRevision
+        figures.watches = self.store.watchCount
+        figures.slowWatches = self.store.slowWatchCount
         figures.waitingWatches = self.store.waitingWatchCount
         return figures
     }

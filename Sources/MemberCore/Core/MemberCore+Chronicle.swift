@@ -12,9 +12,13 @@ extension MemberCore {
     /// What the log may speak of.
     package var view: Chronicle.View {
         var view = Chronicle.View()
-        (view.leader, view.term, view.elections) = (self.leader, self.raft.term, self.raft.elections)
-        (view.isSuccession, view.isDefragmenting) = (self.succession != nil, !self.defragmenting.isEmpty)
-        (view.alarms, view.quotaBytes) = (self.store.alarms, self.files.quotaBytes)
+        view.leader = self.leader
+        view.term = self.raft.term
+        view.elections = self.raft.elections
+        view.isSuccession = self.succession != nil
+        view.isDefragmenting = !self.defragmenting.isEmpty
+        view.alarms = self.store.alarms
+        view.quotaBytes = self.files.quotaBytes
         view.databaseBytes = self.files.sizeBytes
         return view
     }

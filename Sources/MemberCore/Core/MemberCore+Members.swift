@@ -146,7 +146,8 @@ extension MemberCore {
         if let last = self.lastPublication, self.uptime - last < self.requestTimeout { return }
         var isNew = false
         if !self.isPublished, var member = self.ownRow {
-            (member.name, member.clientURLs) = (self.configuration.name, self.configuration.advertiseClientURLs)
+            member.name = self.configuration.name
+            member.clientURLs = self.configuration.advertiseClientURLs
             self.publish(member)
             isNew = true
         }

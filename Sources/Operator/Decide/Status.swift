@@ -82,7 +82,9 @@ extension Draft {
         var member = view.previous ?? MemberStatus(name: view.name)
         if let id = view.id, id != 0 { member.id = String(id, radix: 16) }
         if let place = view.process?.place {
-            (member.endpoint, member.peerURL, member.dataDirectory) = (place.clientURL, place.peerURL, place.dataDirectory)
+            member.endpoint = place.clientURL
+            member.peerURL = place.peerURL
+            member.dataDirectory = place.dataDirectory
             member.host = place.host ?? ""
         } else if let peerURL = view.entry?.peerURLs.first {
             member.peerURL = peerURL
@@ -93,8 +95,10 @@ extension Draft {
         member.errors = []
         if let response = view.response {
             member.version = response.version
-            (member.dbSize, member.dbSizeInUse) = (response.dbSize, response.dbSizeInUse)
-            (member.raftIndex, member.raftTerm) = (response.raftIndex, response.raftTerm)
+            member.dbSize = response.dbSize
+            member.dbSizeInUse = response.dbSizeInUse
+            member.raftIndex = response.raftIndex
+            member.raftTerm = response.raftTerm
             member.errors = response.errors
         } else if let failure = view.refusal?.words ?? view.adopted?.failure
             ?? self.input.observed.probes.first(where: { $0.name == view.name })?.failure

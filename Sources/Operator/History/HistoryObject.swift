@@ -39,7 +39,8 @@ extension EtcdSnapshot: HistoryObject {
     func ended(at now: Timestamp, without near: String?) -> EtcdSnapshot? {
         guard !self.isOver, self.end.map({ $0 <= now }) ?? true else { return nil }
         var snapshot = self
-        (snapshot.status.phase, snapshot.status.completedAt) = (.failed, now)
+        snapshot.status.phase = .failed
+        snapshot.status.completedAt = now
         snapshot.status.reason = Orders.Refusal.unknownCluster.rawValue
         snapshot.status.message = Orders.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
         return snapshot
@@ -55,7 +56,8 @@ extension EtcdRestore: HistoryObject {
     func ended(at now: Timestamp, without near: String?) -> EtcdRestore? {
         guard !self.isOver, self.end.map({ $0 <= now }) ?? true else { return nil }
         var restore = self
-        (restore.status.phase, restore.status.completedAt) = (.failed, now)
+        restore.status.phase = .failed
+        restore.status.completedAt = now
         restore.status.reason = Orders.Refusal.unknownCluster.rawValue
         restore.status.message = Orders.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
         return restore

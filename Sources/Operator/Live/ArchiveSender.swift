@@ -140,7 +140,8 @@ actor ArchiveSender {
                 delivery.retention = error
             }
             delivery.safe = mirror.safe.map { Safe(location: $0.0, through: $0.through) }
-            (delivery.loss, delivery.news) = (mirror.loss, mirror.takeNews())
+            delivery.loss = mirror.loss
+            delivery.news = mirror.takeNews()
             return delivery
         }
     }

@@ -48,7 +48,8 @@ extension EtcdCluster {
     var asRecorded: EtcdCluster {
         var cluster = self
         var status = EtcdClusterStatus()
-        (status.clusterID, status.token) = (self.status.clusterID, self.status.token)
+        status.clusterID = self.status.clusterID
+        status.token = self.status.token
         (status.operation, status.restart, status.lastRestore) = (
             self.status.operation, self.status.restart, self.status.lastRestore
         )
@@ -61,9 +62,13 @@ extension EtcdCluster {
         status.maintenance = self.status.maintenance
         status.members = self.status.members.map { seen in
             var member = MemberStatus(name: seen.name)
-            (member.id, member.engine, member.version) = (seen.id, seen.engine, seen.version)
-            (member.endpoint, member.peerURL) = (seen.endpoint, seen.peerURL)
-            (member.host, member.dataDirectory) = (seen.host, seen.dataDirectory)
+            member.id = seen.id
+            member.engine = seen.engine
+            member.version = seen.version
+            member.endpoint = seen.endpoint
+            member.peerURL = seen.peerURL
+            member.host = seen.host
+            member.dataDirectory = seen.dataDirectory
             return member
         }
         cluster.status = status

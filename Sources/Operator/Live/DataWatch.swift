@@ -90,7 +90,9 @@ final class DataWatch: Sendable {
             ? max(Self.interval, took * Self.rest) : max(Self.retryInterval, took * Self.retryRest)
         self.seen.withLock { all in
             guard var seen = all[cluster], seen.number == comparison.number else { return }
-            (seen.isOut, seen.next, seen.last) = (false, now + pause, comparison)
+            seen.isOut = false
+            seen.next = now + pause
+            seen.last = comparison
             all[cluster] = seen
         }
     }

@@ -51,7 +51,8 @@ extension LiveEyes {
         do {
             observed.authorities = try await self.authorities.list(of: cluster)
         } catch {
-            (observed.authorities, observed.authorityFailure) = (nil, error.message)
+            observed.authorities = nil
+            observed.authorityFailure = error.message
         }
         for files in [cluster.spec.tls?.client, cluster.spec.tls?.peer].compactMap(\.self) {
             let path = places.absolute(files).certFile

@@ -24,7 +24,8 @@ extension LiveHands {
                     proof.restoreMilliseconds = Int64(restored.duration / .milliseconds(1))
                 }
             } catch {
-                (proof.result, proof.message) = (error.code == .damaged ? .damaged : .unknown, error.description)
+                proof.result = error.code == .damaged ? .damaged : .unknown
+                proof.message = error.description
             }
             proof.time = clock.now()
             return proof

@@ -233,8 +233,10 @@ private struct UndeleteWork: Sendable {
         var findings = UndeleteFindings(
             revision: found.revision, seenRevision: found.seenRevision, list: found.missing.isEmpty ? "" : found.list)
         findings.reasons = found.reasons
-        (findings.changed, findings.new) = (Int64(found.changed), Int64(found.new))
-        (findings.deletedBefore, findings.lastDeletedBefore) = (Int64(found.deletedBefore.count), found.deletedBefore.last)
+        findings.changed = Int64(found.changed)
+        findings.new = Int64(found.new)
+        findings.deletedBefore = Int64(found.deletedBefore.count)
+        findings.lastDeletedBefore = found.deletedBefore.last
         self.tell([.findings(findings)])
     }
 
@@ -264,7 +266,8 @@ private struct UndeleteWork: Sendable {
                 let outcomes = try await writer.write(items)
                 self.tell(zip(part, outcomes).compactMap { Self.count($0, $1, &result) })
             } catch {
-                (result.untried, result.stopped) = (Int64(keys.count - batch.lowerBound), error.explanation)
+                result.untried = Int64(keys.count - batch.lowerBound)
+                result.stopped = error.explanation
                 break
             }
             self.tell([.progress("Writing", done: Int64(batch.upperBound), total: Int64(keys.count))])

@@ -101,7 +101,8 @@ extension LiveEyes {
             let look = await self.listings.look(at: places.backups, for: owner) { () throws(BackupError) in
                 try await store.list(of: owner)
             }
-            (observed.snapshots, observed.storeTrouble) = (look.snapshots, look.trouble)
+            observed.snapshots = look.snapshots
+            observed.storeTrouble = look.trouble
         }
         if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
     }
@@ -164,7 +165,8 @@ extension LiveEyes {
             return MemberProbe(name: place.name, status: try await connection.status())
         } catch {
             var probe = MemberProbe(name: place.name, status: nil, failure: error.description)
-            (probe.isRefusal, probe.needsUser) = (error.code == .unauthenticated || error.needsUser, error.needsUser)
+            probe.isRefusal = error.code == .unauthenticated || error.needsUser
+            probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
             if error.needsUser { probe.reachesQuorum = await Self.isAnswered(RangeRequest(key: [0]), connection) }
             return probe

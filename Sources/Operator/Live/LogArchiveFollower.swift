@@ -87,8 +87,10 @@ actor LogArchiveFollower {
         var observation = ArchiveObservation(
             base: progress.base, position: progress.position, clusterID: String(progress.clusterID, radix: 16),
             openedAt: progress.openedAt)
-        (observation.completeUntil, observation.began) = (progress.completeUntil, progress.began)
-        (observation.disagreement, observation.proof) = (self.local?.disagreement, proof)
+        observation.completeUntil = progress.completeUntil
+        observation.began = progress.began
+        observation.disagreement = self.local?.disagreement
+        observation.proof = proof
         if let before = self.local?.clusterID, !before.isEmpty, before != observation.clusterID {
             // Another cluster has taken its place: what the stream reported of the old one does not concern it.
             self.forgetStream()

@@ -86,7 +86,9 @@ final class RemoteListings: Sendable {
                 let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? self.lifetime : min(self.lifetime, Self.pause)
                 if uptime - askedAt.uptime < lasts { return false }
             }
-            (seen.askedAt, seen.isOut, seen.changes) = ((time, uptime), true, changes)
+            seen.askedAt = (time, uptime)
+            seen.isOut = true
+            seen.changes = changes
             state.seen[path] = seen
             return true
         }
@@ -95,7 +97,8 @@ final class RemoteListings: Sendable {
     private func receive(_ answer: Result<SnapshotListing, BackupError>, _ path: String, _ owner: SnapshotOwner) {
         self.state.withLock { state in
             guard var seen = state.seen[path], seen.owner == owner else { return }
-            (seen.isOut, seen.isNews) = (false, true)
+            seen.isOut = false
+            seen.isNews = true
             switch answer {
             case .success(let snapshots):
                 (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)

@@ -91,15 +91,19 @@ struct SentArchiveState: Sendable {
         var seen: ArchiveObservation
         if let local, let sent, self.isOf(local) {
             seen = local
-            (seen.base, seen.openedAt, seen.position) = (sent.base, sent.openedAt, sent.position)
-            (seen.completeUntil, seen.proof) = (self.completeUntil, self.proof)
+            seen.base = sent.base
+            seen.openedAt = sent.openedAt
+            seen.position = sent.position
+            seen.completeUntil = self.completeUntil
+            seen.proof = self.proof
             seen.lacksSince = self.waiting.since(after: sent.position.index)
             seen.loss = self.loss.map { LostLog(message: $0.message, foundAt: $0.foundAt) }
         } else {
             // What the bucket has is not known yet: what was told of it before still holds.
             let nowhere = LogPosition(index: 0, term: 0)
             seen = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
-            (seen.failure, seen.disagreement) = (local?.failure, local?.disagreement)
+            seen.failure = local?.failure
+            seen.disagreement = local?.disagreement
         }
         seen.spool = local.map {
             SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)

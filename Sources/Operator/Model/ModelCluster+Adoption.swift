@@ -16,7 +16,9 @@ extension ModelCluster {
                 name: name, clientURL: "http://10.0.0.5:\(port)", peerURL: "http://10.0.0.5:\(port + 1)",
                 dataDirectory: "/var/lib/\(name)")
             var node = Node(place: place)
-            (node.isForeign, node.pid, node.release) = (true, Int32(offset + 1), release)
+            node.isForeign = true
+            node.pid = Int32(offset + 1)
+            node.release = release
             nodes.append(node)
         }
         let initial = nodes.map { InitialMember(name: $0.place.name, peerURL: $0.place.peerURL) }

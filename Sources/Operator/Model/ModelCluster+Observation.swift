@@ -26,15 +26,18 @@ extension ModelCluster {
         for process in observed.processes {
             var node = Node(place: process.place)
             node.pid = process.pid
-            (node.data, node.tuning) = (process.data, process.tuning ?? process.lastTuning)
+            node.data = process.data
+            node.tuning = process.tuning ?? process.lastTuning
             node.lastEngine = process.lastEngine
             node.engine = process.engine ?? node.engine
-            (node.security, node.certificates) = (process.security, process.certificates)
+            node.security = process.security
+            node.certificates = process.certificates
             let probe = observed.probes.first { $0.name == process.place.name }
             var response = probe?.status
             let known = status.members.first { $0.name == process.place.name }
             if let answer = response, answer.isStranger(at: known, of: status.clusterID, observed.membership) {
-                (node.stranger, response) = (answer.header.clusterID, nil)
+                node.stranger = answer.header.clusterID
+                response = nil
             }
             node.isProgramReplaced = process.installed?.isOther(than: response?.version) ?? false
             node.isRefusing = probe.map { $0.isRefusal && !$0.needsUser } ?? false

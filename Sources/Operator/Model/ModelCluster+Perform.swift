@@ -201,8 +201,12 @@ extension ModelCluster {
             try self.refuse(release, on: node)
         }
         node.use(release, start.options.tuning)
-        (node.engine, node.release, node.lastEngine) = (start.engine.type, release, start.engine)
-        (node.pid, node.isProgramReplaced, node.isTakenOver) = (self.nextPid, false, false)
+        node.engine = start.engine.type
+        node.release = release
+        node.lastEngine = start.engine
+        node.pid = self.nextPid
+        node.isProgramReplaced = false
+        node.isTakenOver = false
         node.tuning = start.options.tuning
         self.nextPid += 1
         self[node: start.name] = node

@@ -9,9 +9,11 @@ extension ModelCluster {
     ) {
         var proof = SnapshotProof(manifest, level == .restore ? .restored : .checked, at: now)
         if let obstacle = self.proofObstacle {
-            (proof.result, proof.message) = (.unknown, obstacle)
+            proof.result = .unknown
+            proof.message = obstacle
         } else if self.damagedSnapshots.contains(manifest.name) {
-            (proof.result, proof.message) = (.damaged, "at byte 1: a bit is wrong")
+            proof.result = .damaged
+            proof.message = "at byte 1: a bit is wrong"
         }
         self.proof = .done(order, proof)
     }

@@ -232,7 +232,8 @@ public struct ModelCluster: Sendable, Hashable {
         for node in self.live(self.agreements[index]) {
             self.change(node.place.name) { node in
                 node.historyBytes = (3 << 30) - (node.dbSizeInUse - node.historyBytes)
-                (node.dbSize, node.dbSizeInUse) = (3 << 30, 3 << 30)
+                node.dbSize = 3 << 30
+                node.dbSizeInUse = 3 << 30
             }
             self.agreements[index].alarms.append(AlarmMember(memberID: node.memberID, alarm: .noSpace))
         }
@@ -268,8 +269,10 @@ public struct ModelCluster: Sendable, Hashable {
             var process = MemberProcess(
                 place: node.place, pid: node.pid, startedAt: nil, data: node.data, tuning: node.pid == nil ? nil : node.tuning,
                 engine: node.pid == nil ? nil : node.engine, security: node.security, certificates: node.certificates)
-            (process.isUnseen, process.isTakenOver) = (self.isCut(node), node.pid == nil ? nil : node.isTakenOver)
-            (process.lastTuning, process.lastEngine) = (node.tuning, node.lastEngine)
+            process.isUnseen = self.isCut(node)
+            process.isTakenOver = node.pid == nil ? nil : node.isTakenOver
+            process.lastTuning = node.tuning
+            process.lastEngine = node.lastEngine
             if node.pid != nil {
                 process.installed = InstalledProgram(version: node.release, isRunning: !node.isProgramReplaced)
             }
@@ -313,16 +316,20 @@ public struct ModelCluster: Sendable, Hashable {
     private func probe(_ node: Node) -> MemberProbe {
         var probe = MemberProbe(name: node.place.name, status: nil, failure: "deadline exceeded")
         if let stranger = node.stranger {
-            (probe.status, probe.failure) = (StatusResponse(), nil)
+            probe.status = StatusResponse()
+            probe.failure = nil
             probe.status?.header = ResponseHeader(clusterID: stranger, memberID: 1, revision: 1, raftTerm: 99)
             probe.status?.leader = 1
         } else if node.isHung || node.isRefusing || self.isCut(node) {
             probe.isRefusal = node.isRefusing
         } else if let agreement = self.agreements.first(where: { $0.id == node.clusterID }), agreement.users == .forAll {
-            (probe.failure, probe.isRefusal, probe.needsUser) = (Self.userRefusal, true, true)
+            probe.failure = Self.userRefusal
+            probe.isRefusal = true
+            probe.needsUser = true
             probe.reachesQuorum = self.isQuorate(agreement) && self.live(agreement).contains(node)
         } else {
-            (probe.status, probe.failure) = (self.status(of: node), nil)
+            probe.status = self.status(of: node)
+            probe.failure = nil
         }
         return probe
     }
@@ -338,7 +345,8 @@ public struct ModelCluster: Sendable, Hashable {
         status.raftIndex = agreement.index
         status.raftAppliedIndex = node.applied
         status.raftTerm = agreement.term
-        (status.dbSize, status.dbSizeInUse) = (node.dbSize, node.dbSizeInUse)
+        status.dbSize = node.dbSize
+        status.dbSizeInUse = node.dbSizeInUse
         status.isLearner = agreement.entries.first { $0.id == node.memberID }?.isLearner ?? false
         if node.level >= .withStorageVersion {
             status.storageVersion = node.storage.map { "\($0).0" } ?? ""

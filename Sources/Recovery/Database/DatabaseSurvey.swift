@@ -110,7 +110,8 @@ struct DatabaseSurvey {
         var isWhole = true
         do throws(BoltError) {
             let report = try self.check(database, &ledger, &cluster)
-            (facts.pages, facts.freePages) = (report.pages, report.freePages)
+            facts.pages = report.pages
+            facts.freePages = report.freePages
         } catch  where error.cause == nil {
             // From the start again, by a walk that goes on after what cannot be read.
             isWhole = false

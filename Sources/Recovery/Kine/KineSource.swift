@@ -177,7 +177,8 @@ extension KineSource {
         var error = error
         if error.file == self.database {
             // An offset is one in the database.
-            (error.file, error.offset) = (self.path, nil)
+            error.file = self.path
+            error.offset = nil
         }
         error.what = self.named(error.what)
         return error

@@ -32,7 +32,8 @@ public enum KeyHash {
             if let problem = database.metaProblem { throw problem }
             var meta = try MetaBucket(database)
             if let compactRevision {
-                (meta.finishedCompaction, meta.scheduledCompaction) = (compactRevision, compactRevision)
+                meta.finishedCompaction = compactRevision
+                meta.scheduledCompaction = compactRevision
             }
             let table = KeyTable(limit: keyLimit)
             var ledger = RowLedger(file: source.path, meta: meta, leases: nil, table: table, last: revision)

@@ -53,7 +53,8 @@ struct Replay {
             } else {
                 try self.replayer.apply(entry, content)
             }
-            (outcome.index, outcome.term) = (entry.index, entry.term)
+            outcome.index = entry.index
+            outcome.term = entry.term
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
             pending += 1
             if pending >= Self.batch {

@@ -52,7 +52,8 @@ public enum Verify {
     static func verdict(_ facts: SourceFacts) -> Verdict {
         var verdict = Verdict()
         if let database = facts.database {
-            (verdict.revision, verdict.hashKV) = (database.revision, database.hashKV)
+            verdict.revision = database.revision
+            verdict.hashKV = database.hashKV
             verdict.compactRevision = database.compactRevision
             verdict.findings += database.findings
         }

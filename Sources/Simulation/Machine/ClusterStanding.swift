@@ -70,8 +70,10 @@ extension Machine {
             _ = member.withCore { core in
                 guard core.store.appliedIndex >= applied else { return }
                 applied = core.store.appliedIndex
-                (agreement.voters, agreement.learners) = (core.store.confState.voters, core.store.confState.learners)
-                (agreement.removed, agreement.revision) = (core.store.removedMembers, core.store.revision)
+                agreement.voters = core.store.confState.voters
+                agreement.learners = core.store.confState.learners
+                agreement.removed = core.store.removedMembers
+                agreement.revision = core.store.revision
                 agreement.hasAlarms = !core.store.alarms.isEmpty
             }
         }

@@ -34,7 +34,8 @@ extension Machine: Runtime {
             place: place.place, pid: runs ? place.pid : nil, startedAt: runs ? place.startedAt : nil, data: data,
             tuning: runs ? place.tuning : nil, engine: runs ? place.engine : nil,
             origin: data == .present ? place.originReport : nil)
-        (process.lastTuning, process.lastEngine) = (place.tuning, place.lastEngine)
+        process.lastTuning = place.tuning
+        process.lastEngine = place.lastEngine
         return process
     }
 
@@ -87,8 +88,12 @@ extension Machine: Runtime {
                 throw RuntimeError(.startFailed, "\(member) ended at once: \(error)")
             }
             self.count += 1
-            (place.process, place.pid, place.startedAt) = (process, Int32(1000 + self.count), self.clock.now())
-            (place.tuning, place.engine, place.lastEngine) = (options.tuning, cluster.engine.type, cluster.engine)
+            place.process = process
+            place.pid = Int32(1000 + self.count)
+            place.startedAt = self.clock.now()
+            place.tuning = options.tuning
+            place.engine = cluster.engine.type
+            place.lastEngine = cluster.engine
             self.places[member] = place
         }
         guard let process = self.look(member) else { throw RuntimeError(.startFailed, "\(member) is not there") }
@@ -98,7 +103,8 @@ extension Machine: Runtime {
 
     private func configuration(_ place: MemberPlace, _ options: StartOptions) -> MemberConfiguration {
         var configuration = MemberConfiguration()
-        (configuration.name, configuration.dataDirectory) = (place.name, place.dataDirectory)
+        configuration.name = place.name
+        configuration.dataDirectory = place.dataDirectory
         configuration.initialAdvertisePeerURLs = [place.peerURL]
         configuration.advertiseClientURLs = [place.clientURL]
         configuration.initialCluster = options.initialCluster.map { .init(name: $0.name, peerURLs: [$0.peerURL]) }
@@ -107,7 +113,8 @@ extension Machine: Runtime {
         configuration.quotaBytes = options.tuning.quota
         configuration.heartbeatInterval = options.tuning.heartbeatInterval
         configuration.electionTimeout = options.tuning.electionTimeout
-        (configuration.snapshotCount, configuration.snapshotCatchUpEntries) = (self.snapshotCount, self.snapshotCount / 4)
+        configuration.snapshotCount = self.snapshotCount
+        configuration.snapshotCatchUpEntries = self.snapshotCount / 4
         configuration.segmentBytes = 64 << 10
         return configuration
     }

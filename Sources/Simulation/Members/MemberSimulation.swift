@@ -118,11 +118,15 @@ public struct MemberSimulation {
         if report.violations.isEmpty { self.clients.check(self.cluster, isAlone: self.leases == nil, &report) }
         let events = self.clients.allEvents
         if report.violations.isEmpty, !events.isEmpty { self.leases?.check(events, &report) }
-        (report.requests, report.acknowledged) = (self.clients.requests, self.clients.acknowledged)
-        (report.crashes, report.snapshotsSent) = (self.cluster.crashes, self.cluster.snapshotsSent)
+        report.requests = self.clients.requests
+        report.acknowledged = self.clients.acknowledged
+        report.crashes = self.cluster.crashes
+        report.snapshotsSent = self.cluster.snapshotsSent
         report.diskFailures = self.cluster.diskFailures
-        (report.leaders, report.trace) = (self.cluster.leaders.count, self.cluster.trace.value)
-        (report.virtual, report.releases) = (self.cluster.now, self.releases?.changes ?? 0)
+        report.leaders = self.cluster.leaders.count
+        report.trace = self.cluster.trace.value
+        report.virtual = self.cluster.now
+        report.releases = self.releases?.changes ?? 0
         return report
     }
 }

@@ -109,7 +109,8 @@ struct JSONObject {
     init(_ bytes: [UInt8], _ what: String) throws(StoreError) {
         let node: Node
         var limits = Limits()
-        (limits.size, limits.nodes) = (64 << 20, 4 << 20)
+        limits.size = 64 << 20
+        limits.nodes = 4 << 20
         do throws(YAMLError) {
             node = try Node.read(json: bytes, limits: limits)
         } catch {

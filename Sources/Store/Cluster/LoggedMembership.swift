@@ -33,7 +33,8 @@ extension V2Membership {
                 let row = rows.members.first(where: { $0.id == member.id })
             else { return member }
             var member = member
-            (member.name, member.clientURLs) = (row.name, row.clientURLs)
+            member.name = row.name
+            member.clientURLs = row.clientURLs
             return member
         }
         // There is no cluster without members: such a log does not tell.
@@ -94,7 +95,8 @@ extension Store {
         let current = try tree.current(after: entries.lazy.filter { $0.index <= applied }, rows: rows)
         guard current != rows else { return [] }
         var membership = self.membership
-        (membership.members, membership.removed) = (SortedMap(), SortedMap())
+        membership.members = SortedMap()
+        membership.removed = SortedMap()
         for member in current.members { membership.members.set(member.id, member) }
         for id in current.removed { membership.removed.set(id, ()) }
         self.membership = membership

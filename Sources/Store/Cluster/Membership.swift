@@ -90,7 +90,8 @@ struct Membership: Sendable {
     /// Takes what a member says of itself. One that is gone stays gone.
     mutating func take(_ announcement: MemberAnnouncement) {
         guard var member = self.members[announcement.id] else { return }
-        (member.name, member.clientURLs) = (announcement.name, announcement.clientURLs)
+        member.name = announcement.name
+        member.clientURLs = announcement.clientURLs
         self.members.set(member.id, member)
     }
 
@@ -118,7 +119,8 @@ struct Membership: Sendable {
             learners.removeAll { $0 == id }
         case .updateNode: break
         }
-        (state.voters, state.learners) = (voters.sorted(), learners.sorted())
+        state.voters = voters.sorted()
+        state.learners = learners.sorted()
         return state
     }
 }

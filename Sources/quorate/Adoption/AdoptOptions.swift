@@ -141,10 +141,16 @@ struct AdoptServerOptions: ParsableArguments {
 
     var options: ServerOptions {
         var options = ServerOptions()
-        (options.namespace, options.server, options.kubernetes) = (self.namespace, self.server, false)
-        (options.cacert, options.cert, options.key, options.operatorNamespace) = (nil, nil, nil, nil)
+        options.namespace = self.namespace
+        options.server = self.server
+        options.kubernetes = false
+        options.cacert = nil
+        options.cert = nil
+        options.key = nil
+        options.operatorNamespace = nil
         var kubeconfig = KubeconfigOptions()
-        (kubeconfig.kubeconfig, kubeconfig.context) = (nil, nil)
+        kubeconfig.kubeconfig = nil
+        kubeconfig.context = nil
         options.kubeconfig = kubeconfig
         return options
     }

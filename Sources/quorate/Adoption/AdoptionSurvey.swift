@@ -153,7 +153,8 @@ struct AdoptionSurvey: Sendable {
         func names(below prefix: String) async -> [String] {
             let start = Array(prefix.utf8)
             var request = RangeRequest(key: start, rangeEnd: start.dropLast() + [(start.last ?? 0) + 1], limit: 64)
-            (request.keysOnly, request.serializable) = (true, true)
+            request.keysOnly = true
+            request.serializable = true
             let found = try? await connection.range(request)
             return (found?.kvs ?? []).map { String(decoding: $0.key.dropFirst(start.count), as: UTF8.self) }
         }

@@ -56,7 +56,9 @@ enum AdoptionView {
         let bare = EtcdCluster(metadata: ObjectMeta(name: ""), spec: EtcdClusterSpec())
         // With all parts that a spec may leave out, each as it is by default.
         var full = bare
-        (full.spec.tls, full.spec.runtime.hosts, full.spec.bootstrap) = (TLSSpec(), HostsSpec(), BootstrapSpec())
+        full.spec.tls = TLSSpec()
+        full.spec.runtime.hosts = HostsSpec()
+        full.spec.bootstrap = BootstrapSpec()
         full.spec.bootstrap?.adopt = AdoptSpec()
         var document = Mapping(["apiVersion", "kind"].compactMap { key in cluster.document[key].map { (key, $0) } })
         var metadata = Mapping([("name", .string(cluster.metadata.name))])

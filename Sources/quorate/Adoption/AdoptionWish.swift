@@ -56,7 +56,8 @@ struct AdoptionWish: Sendable, Hashable {
             var tls = TLSSpec()
             tls.allowClearText = old.members.contains { $0.entry.clientURLs.contains { $0.hasPrefix("http://") } }
             if self.isInPlace, self.authority == nil {
-                (tls.client, tls.peer) = (Self.files("", of: old), Self.files("peer-", of: old))
+                tls.client = Self.files("", of: old)
+                tls.peer = Self.files("peer-", of: old)
             }
             spec.tls = tls
         }
@@ -64,7 +65,8 @@ struct AdoptionWish: Sendable, Hashable {
         var adopt = AdoptSpec()
         adopt.endpoints = old.members.compactMap(\.endpoint)
         adopt.clusterID = isApproved ? old.id : nil
-        (adopt.client, adopt.authority) = (self.client, self.authority)
+        adopt.client = self.client
+        adopt.authority = self.authority
         // Without users a password would be asked for to no end.
         adopt.passwordFile = old.hasUsers ? self.passwordFile : nil
         adopt.inPlace = self.isInPlace

@@ -157,7 +157,9 @@ struct Adopt: ControllerCommand {
 
     private func wish(in context: Context) throws(CommandError) -> AdoptionWish {
         var wish = AdoptionWish(name: self.name, namespace: context.client.namespace ?? "default")
-        (wish.place, wish.engine, wish.isInPlace) = (self.place.place, self.place.engine, self.inPlace)
+        wish.place = self.place.place
+        wish.engine = self.place.engine
+        wish.isInPlace = self.inPlace
         wish.client = self.access.client
         wish.authority = self.access.authority
         wish.passwordFile = self.access.passwordFile.map(Files.absolute)

@@ -51,7 +51,8 @@ struct BringBack {
             prefix: self.options.prefix ?? "", target: self.moment.target, from: self.from.map(RestoreSource.uri))
         order.takesEndedLeases = self.options.endedLeases
         order.deletedUntil = self.options.deletedUntil
-        (order.isApproved, order.list) = (self.isApproved, self.options.list)
+        order.isApproved = self.isApproved
+        order.list = self.options.list
         return order
     }
 

@@ -84,7 +84,8 @@ struct Release: ControllerCommand {
     private func writeSpec(of cluster: EtcdCluster) throws(CommandError) -> String {
         var plain = cluster
         // Its data is there: it does not begin with anything else.
-        (plain.spec.bootstrap, plain.spec.paused) = (nil, false)
+        plain.spec.bootstrap = nil
+        plain.spec.paused = false
         let path = "\(self.place)/\(self.name).yaml"
         do throws(DiskError) {
             let disk = RealDisk()

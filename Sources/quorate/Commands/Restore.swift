@@ -165,7 +165,8 @@ struct Restore: ControllerCommand {
     ) async throws -> EtcdRestore {
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.cluster))
         restore.ago = ago
-        (restore.spec.source, restore.spec.approved) = (source, isApproved)
+        restore.spec.source = source
+        restore.spec.approved = isApproved
         let (order, cluster) = (restore, self.cluster)
         return try await Withdrawal.unbroken {
             try await context.client.create(order, for: cluster, at: context.now)

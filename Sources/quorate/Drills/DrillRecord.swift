@@ -15,13 +15,19 @@ struct DrillRecord: Sendable {
         try? await ControllerClient.with(server) { client in
             _ = try await client.get(EtcdCluster.self, spec.clusterRef)
             var spec = spec
-            (spec.schedule, spec.timeZone, spec.suspend) = (nil, nil, false)
+            spec.schedule = nil
+            spec.timeZone = nil
+            spec.suspend = false
             let run = try await client.create(
                 EtcdDrill(metadata: ObjectMeta(name: ""), spec: spec), for: template ?? spec.clusterRef, at: now)
             let record = DrillRecord(server: server, name: run.metadata.name, template: template)
             try await record.update(client) { status in
-                (status.phase, status.startedAt, status.message) = (.running, now, "It is running.")
-                (status.results, status.report, status.completedAt) = ([], nil, nil)
+                status.phase = .running
+                status.startedAt = now
+                status.message = "It is running."
+                status.results = []
+                status.report = nil
+                status.completedAt = nil
             }
             return record
         }

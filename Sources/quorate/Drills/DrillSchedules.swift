@@ -56,7 +56,8 @@ struct DrillSchedules: Sendable {
             return true
         }
         var drill = drill
-        (drill.status.phase, drill.status.completedAt) = (.failed, self.clock.now())
+        drill.status.phase = .failed
+        drill.status.completedAt = self.clock.now()
         drill.status.message = "It did not run: \(Orders.unknownCluster(name, near: nil))."
         _ = try? await objects.update(drill)
         self.log.warning("the drill \(drill.metadata.name): \(drill.status.message)", metadata: ["cluster": "\(name)"])

@@ -52,7 +52,8 @@ struct DirectoryReport {
     private func addLog(_ contents: inout ReportContents, _ member: String, isPrevious: Bool) {
         let file = ReportCollector.logFile(member, isPrevious: isPrevious)
         var part = MemberLogReader.Part()
-        (part.isPrevious, part.tail) = (isPrevious, ReportCollector.logLines)
+        part.isPrevious = isPrevious
+        part.tail = ReportCollector.logLines
         do {
             let path = MemberLogReader.path(ofDataDirectory: "\(self.directory)/\(member)/data")
             guard var reader = try MemberLogReader(path, part, disk: self.disk) else {

@@ -59,7 +59,8 @@ extension Draft {
         guard var wanted = self.finalSecurity(trust: process?.certificates?.trust ?? self.trust) else {
             // Some members are still called over TLS, which takes certificates.
             guard isCalledSo, var kept = own ?? others.compactMap(\.self).first else { return nil }
-            (kept.clients, kept.servesPeers) = (.clearText, false)
+            kept.clients = .clearText
+            kept.servesPeers = false
             return kept
         }
         if others.allSatisfy({ $0?.peerFiles.isCompatible(with: wanted.peerFiles) == true }) { return wanted }

@@ -17,8 +17,10 @@ extension Draft {
         for snapshot in self.input.requests.snapshots {
             guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
             var snapshot = snapshot
-            (snapshot.status.phase, snapshot.status.completedAt) = (.failed, self.now)
-            (snapshot.status.reason, snapshot.status.message) = (refusal.rawValue, message)
+            snapshot.status.phase = .failed
+            snapshot.status.completedAt = self.now
+            snapshot.status.reason = refusal.rawValue
+            snapshot.status.message = message
             self.write(snapshot)
             self.event("SnapshotRefused", "\(snapshot.metadata.name): \(message)", .warning)
         }
@@ -29,8 +31,10 @@ extension Draft {
 
     mutating func refuse(_ restore: EtcdRestore, _ refusal: Orders.Refusal, _ message: String) {
         var restore = restore
-        (restore.status.phase, restore.status.completedAt) = (.failed, self.now)
-        (restore.status.reason, restore.status.message) = (refusal.rawValue, message)
+        restore.status.phase = .failed
+        restore.status.completedAt = self.now
+        restore.status.reason = refusal.rawValue
+        restore.status.message = message
         self.write(restore)
         // That nobody wanted what a plan showed is no news.
         let type: Event.Kind = restore.spec.approved ? .warning : .normal
@@ -130,7 +134,8 @@ extension Draft {
     mutating func answerRepeated(of restore: EtcdRestore) {
         for var other in self.openRestores where self.repeats(other) {
             other.status.report = restore.status.report
-            (other.status.startedAt, other.status.completedAt) = (restore.status.startedAt, self.now)
+            other.status.startedAt = restore.status.startedAt
+            other.status.completedAt = self.now
             self.write(other, .succeeded, "The same order as \(restore.metadata.name), which was carried out once.")
         }
     }

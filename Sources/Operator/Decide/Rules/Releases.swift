@@ -102,7 +102,8 @@ extension Draft {
             let last = member.lastEngine, let tuning = member.process?.tuning, tuning.snapshotCount != 1
         else { return nil }
         var start = self.memberStart(member.name, self.joinOptions(for: member))
-        (start.engine, start.options.tuning.snapshotCount) = (last, 1)
+        start.engine = last
+        start.options.tuning.snapshotCount = 1
         // Where its program was replaced by the later one, that has to do: most logs are long past such entries.
         let key = Action.restart(member: start, changes: Self.shortening, grace: .zero).retryKey
         return self.memory.failures[key]?.reason == "EngineMissing" ? nil : start

@@ -139,10 +139,13 @@ extension Draft {
             Restoration.Snapshot(uri: manifest.uri, sha256: manifest.sha256, clusterID: manifest.labels.clusterID)
         }
         if let resolved = choice.resolved {
-            (restoration.target, restoration.resolved, restoration.timing) = (target, resolved.words, resolved.timing)
+            restoration.target = target
+            restoration.resolved = resolved.words
+            restoration.timing = resolved.timing
         }
         if !choice.aside.isEmpty {
-            (restoration.undone, restoration.since) = (choice.aside.map(\.path), self.startRevision)
+            restoration.undone = choice.aside.map(\.path)
+            restoration.since = self.startRevision
         }
         // Without a snapshot, all that is left is restored, whichever cluster it is of.
         if wantsAll { restoration.lostCluster = self.status.clusterID ?? (choice.manifest == nil ? "" : nil) }
@@ -294,7 +297,9 @@ extension Draft {
             choice.manifest?.artifact, of: restore.spec.source.target, restored: choice.resolved?.revision,
             lastSeen: self.status.revision, since: restore.spec.source.isUndo ? self.startRevision : 0)
         if let resolved = choice.resolved {
-            (report.resolved, report.timing, report.sources) = (resolved.words, resolved.timing, resolved.sources)
+            report.resolved = resolved.words
+            report.timing = resolved.timing
+            report.sources = resolved.sources
         }
         if choice.manifest != nil, self.bringsBackAll(restore), restore.spec.source.target == .latest {
             report.summary += " Later writes in the surviving members' logs and in the archive are brought back as well."
@@ -330,9 +335,11 @@ extension Draft {
             var report = self.makeReport(
                 artifact, of: restoration.target, restored: restored?.revision ?? (isKnown ? restoration.revision : nil),
                 lastSeen: restoration.lastSeen, since: restoration.since)
-            (report.resolved, report.timing) = (restoration.resolved ?? "", restoration.timing)
+            report.resolved = restoration.resolved ?? ""
+            report.timing = restoration.timing
             report.startRevision = restored?.startRevision ?? 0
-            (report.sources, report.movedAside) = (restored?.sources ?? [], restoration.movedAside)
+            report.sources = restored?.sources ?? []
+            report.movedAside = restoration.movedAside
             restore.status.report = report
         }
         let failure = self.memory.failures.filter { self.now - $0.value.last < .seconds(60) }.max {
@@ -361,7 +368,8 @@ extension Draft {
         var report = RestoreResult(
             artifact: artifact, lastSeenRevision: lastSeen, possiblyLost: lastSeen > kept ? (kept + 1)...lastSeen : nil,
             summary: summary, movedAside: [])
-        (report.target, report.revision) = (target, restored ?? 0)
+        report.target = target
+        report.revision = restored ?? 0
         return report
     }
 

@@ -84,7 +84,8 @@ extension Draft {
             asker: restore?.metadata.name ?? "", target: target, snapshots: candidates.map(\.uri),
             clusterID: candidates.first?.labels.clusterID ?? self.status.clusterID ?? "", logs: logs, from: source.from)
         if let first = aside.first {
-            (question.aside, question.from) = (aside.map(\.path), "what \(first.label) moved aside")
+            question.aside = aside.map(\.path)
+            question.from = "what \(first.label) moved aside"
             question.clusterID = ""
         }
         let action = Action.resolveTarget(question)

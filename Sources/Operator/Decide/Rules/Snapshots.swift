@@ -51,7 +51,8 @@ extension Draft {
             guard let manifest = listing.snapshots.first(where: { $0.name == snapshot.metadata.name }) else { continue }
             snapshot.status.phase = .succeeded
             snapshot.status.artifact = manifest.artifact
-            (snapshot.status.reason, snapshot.status.message) = ("", "")
+            snapshot.status.reason = ""
+            snapshot.status.message = ""
             snapshot.status.completedAt = snapshot.status.completedAt ?? self.now
             self.write(snapshot)
             self.status.backup.lastFailure = nil
@@ -75,7 +76,8 @@ extension Draft {
             let isRefused = trouble?.error.needsPerson == true && isNews
             let reason = isRefused ? EtcdSnapshotStatus.refusedByStore : ""
             if pending.status.message != why || pending.status.reason != reason {
-                (pending.status.message, pending.status.reason) = (why, reason)
+                pending.status.message = why
+                pending.status.reason = reason
                 self.write(pending)
             }
             return nil
@@ -84,7 +86,8 @@ extension Draft {
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryKey], failure.isFinal(at: self.now) {
             pending.status.phase = .failed
-            (pending.status.reason, pending.status.message) = ("", failure.message)
+            pending.status.reason = ""
+            pending.status.message = failure.message
             pending.status.completedAt = self.now
             self.write(pending)
             self.status.backup.lastFailure = "\(pending.metadata.name): \(failure.message)"
@@ -96,7 +99,8 @@ extension Draft {
         let failure = self.memory.failures[action.retryKey].map { "\($0.message); it is tried again" }
         let isNews = pending.status.phase != .inProgress || !pending.status.reason.isEmpty
         if isNews || failure.map({ $0 != pending.status.message }) ?? false {
-            (pending.status.phase, pending.status.reason) = (.inProgress, "")
+            pending.status.phase = .inProgress
+            pending.status.reason = ""
             pending.status.message = failure ?? "streaming from \(source.name)"
             self.write(pending)
         }
