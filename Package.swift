@@ -176,7 +176,8 @@ let network: [Target] = [
     room(
         "Console",
         [
-            "Platform", "YAML", "EtcdWire", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes", "Reconcile",
+            "Platform", "Domain", "YAML", "EtcdWire", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes",
+            "Reconcile",
             "Kubernetes", "Operator", log,
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -242,7 +243,8 @@ let network: [Target] = [
     tests(
         "QuorateTests",
         [
-            "Platform", "YAML", "ClusterAPI", "Certificates", "EtcdWire", "EtcdAPI", "EtcdClient", "Recovery", "Reconcile",
+            "Platform", "Domain", "YAML", "ClusterAPI", "Certificates", "EtcdWire", "EtcdAPI", "EtcdClient", "Recovery",
+            "Reconcile",
             "EmbeddedStore", "HTTPServer", "Operator", "Console", "Pages", "TestSupport", "quorate", log,
             "Backups", "ObjectStorage", "Kubernetes", "FakeKubernetes", "Runtimes",
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -283,7 +285,7 @@ let network: [Target] = [
             "Kubernetes",
             "FakeKubernetes", "Agents", "Certificates", "TestSupport", "quorate", "Console", "EtcdWire", log,
         ], exclude: ["Stored"]),
-    tests("SimulationTests", ["Platform", "ClusterAPI", "Reconcile", "Operator", "Simulation"]),
+    tests("SimulationTests", ["Platform", "Domain", "ClusterAPI", "Reconcile", "Operator", "Simulation"]),
     tests("PeerTests", ["Platform", "EtcdWire", "Store", "MemberCore", "Member", "TestSupport"]),
     tests("RealClusterTests", ["Platform", "YAML", "EtcdWire", "Histories", "TestSupport"]),
     // Clients see members through etcd's API alone; `quorate` is what they run.
@@ -291,7 +293,8 @@ let network: [Target] = [
     tests(
         "ConsoleTests",
         [
-            "Console", "ClusterAPI", "YAML", "Operator", "Reconcile", "Platform", "EtcdWire", "EtcdAPI", "EmbeddedStore",
+            "Console", "ClusterAPI", "YAML", "Operator", "Reconcile", "Platform", "Domain", "EtcdWire", "EtcdAPI",
+            "EmbeddedStore",
             "Kubernetes", "FakeKubernetes", "TestSupport", log,
             .product(name: "AsyncHTTPClient", package: "async-http-client"),
             .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),

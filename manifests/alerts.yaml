@@ -81,7 +81,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A certificate ends soon, or has ended."
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A certificate expires soon, or has expired."
       description: "Put a new one into the file that the condition names, or see what keeps the controller from issuing one. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#certificateexpiry"
   - alert: EtcdSlowLog
@@ -152,7 +152,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The volume that a member's data is on runs full; a member without space stops."
-      description: "Remove what else is on the volume, or make it larger. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      description: "Remove other files from the volume, or make it larger. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#diskfilling"
   - alert: EtcdLogGrowing
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='LogGrowing',status='true'}) == 1"
@@ -167,7 +167,7 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member has other data than the others at the same revision."
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data differs from the others' at the same revision."
       description: "Quorate replaces a member that differs from a majority. Where there is no majority, a person decides which member is right: quorate restore shows what can be restored. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#memberdiffers"
   - alert: EtcdBackupFailed
@@ -274,7 +274,7 @@ groups:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The database of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota, and soon all of it."
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The database of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota, and will soon reach it."
       description: "Start a controller: it says which member is the cause, and what helps."
       runbook_url: "docs/troubles.md#largedatabase"
   - alert: EtcdRequestsFail

@@ -85,7 +85,7 @@ spec:
                 description: "The schedule's time zone, an IANA name; UTC when left out."
               suspend:
                 type: boolean
-                description: While true, the schedule rests.
+                description: While true, no scheduled snapshots are taken.
                 default: false
               load:
                 type: object
@@ -118,7 +118,7 @@ spec:
                   unavailable:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: "The longest time in which no write, or no read, is answered. When left out: 2s, or as long as recovery where writes are refused until then: member-loss, quorum-loss, restore, full-disk."
+                    description: "The longest time in which no write, or no read, is answered. When left out: 2s; but as long as recovery in member-loss, quorum-loss, restore and full-disk, which refuse writes until then."
                   recovery:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"

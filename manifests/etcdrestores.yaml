@@ -58,7 +58,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: A path, or a URI with file:/// or s3://; of the backup store the best snapshot for the target when left out.
+                description: "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target."
               target:
                 type: object
                 properties:
@@ -69,7 +69,7 @@ spec:
                     type: integer
                     format: int64
                     minimum: 1
-                    description: Everything before the next revision after this.
+                    description: Everything up to and including this revision.
                   time:
                     type: string
                     format: date-time
@@ -117,7 +117,7 @@ spec:
               expires:
                 type: string
                 format: date-time
-                description: When the plan ends, unless it was begun; spec.expires goes before it.
+                description: When the plan expires unless it has begun; spec.expires takes precedence.
               basis:
                 type: object
                 properties:
@@ -172,7 +172,7 @@ spec:
                         description: The raft term of that entry.
                       clusterID:
                         type: string
-                        description: The cluster that it is of, hexadecimal.
+                        description: The id of the cluster that it belongs to, hexadecimal.
                       member:
                         type: string
                         description: The member it was read from.
@@ -187,7 +187,7 @@ spec:
                         type: integer
                         format: int64
                         minimum: 1
-                        description: Everything before the next revision after this.
+                        description: Everything up to and including this revision.
                       time:
                         type: string
                         format: date-time
@@ -198,7 +198,7 @@ spec:
                     description: The moment that was asked for.
                   resolved:
                     type: string
-                    description: What the target comes to, in words.
+                    description: What the target means, in words.
                   revision:
                     type: integer
                     format: int64
@@ -234,7 +234,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: Where the data is that the restore replaced.
+                    description: Where the replaced data was moved to.
                   sources:
                     type: array
                     items:

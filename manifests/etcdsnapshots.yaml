@@ -108,7 +108,7 @@ spec:
                     description: The raft term of that entry.
                   clusterID:
                     type: string
-                    description: The cluster that it is of, hexadecimal.
+                    description: The id of the cluster that it belongs to, hexadecimal.
                   member:
                     type: string
                     description: The member it was read from.

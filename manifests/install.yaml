@@ -89,7 +89,7 @@ spec:
                     enum:
                     - Native
                     - Etcd
-                    description: "Which engine members run: Native, which is quorate itself, or Etcd. When left out: Native for a new cluster, and as it is for one that exists."
+                    description: "Which engine members run: Native, which is quorate itself, or Etcd. When left out: Native for a new cluster; an existing one keeps its engine."
                   version:
                     type: string
                     pattern: "^3[.][4-7]([.][0-9]{1,5})?$"
@@ -995,7 +995,7 @@ spec:
                 properties:
                   allowClearText:
                     type: boolean
-                    description: "While true, clients may also come without TLS, on the same port: for the time in which they change over."
+                    description: "While true, clients may also come without TLS, on the same port: for as long as they are moving to TLS."
                     default: false
                   certificateLifetime:
                     type: string
@@ -1024,7 +1024,7 @@ spec:
                       caFile:
                         type: string
                         minLength: 1
-                        description: "The authorities that the other side's certificate must be by."
+                        description: "The authorities that may have issued the other side's certificate."
                     description: What members show clients, and whom they let in; issued when left out.
                   peer:
                     type: object
@@ -1043,7 +1043,7 @@ spec:
                       caFile:
                         type: string
                         minLength: 1
-                        description: "The authorities that the other side's certificate must be by."
+                        description: "The authorities that may have issued the other side's certificate."
                     description: What members show each other; issued when left out.
                 description: "TLS for clients and between members; {} has the controller issue the certificates."
               auth:
@@ -1066,7 +1066,7 @@ spec:
                         description: Which of its keys has the password.
                         default: password
                     description: "On Kubernetes, in place of a file: a Secret in the cluster's namespace."
-                description: When given, etcd asks everybody for a user, and the controller comes as root; left to you when left out.
+                description: When given, etcd requires every client to log in, and the controller logs in as root; otherwise users are up to you.
               backup:
                 type: object
                 properties:
@@ -1131,7 +1131,7 @@ spec:
                     description: "The schedule's time zone, an IANA name; UTC when left out."
                   suspend:
                     type: boolean
-                    description: While true, the schedule rests.
+                    description: While true, no scheduled snapshots are taken.
                     default: false
                   archive:
                     type: object
@@ -1139,7 +1139,7 @@ spec:
                       maxLag:
                         type: string
                         pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                        description: How far the archive may be behind the cluster before that is a condition.
+                        description: How far the archive may lag behind the cluster before a condition reports it.
                         default: 5s
                     description: When given, the log is archived as it grows.
                   verification:
@@ -1242,7 +1242,7 @@ spec:
                       minReclaim:
                         x-kubernetes-int-or-string: true
                         pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                        description: How many bytes there must be to win before a member is defragmented.
+                        description: How many bytes defragmentation must be able to free before a member is defragmented.
                         default: 100Mi
                     description: When members return freed space to their disks; never when left out.
                 description: When old revisions are given up, and freed space is returned.
@@ -1289,7 +1289,7 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: A path, or a URI with file:/// or s3://; of the backup store the best snapshot for the target when left out.
+                        description: "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target."
                       target:
                         type: object
                         properties:
@@ -1300,7 +1300,7 @@ spec:
                             type: integer
                             format: int64
                             minimum: 1
-                            description: Everything before the next revision after this.
+                            description: Everything up to and including this revision.
                           time:
                             type: string
                             format: date-time
@@ -1342,7 +1342,7 @@ spec:
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that the other side's certificate must be by."
+                            description: "The authorities that may have issued the other side's certificate."
                         description: What to show its members, where they ask for a certificate.
                       authority:
                         type: object
@@ -1361,8 +1361,8 @@ spec:
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that the other side's certificate must be by."
-                        description: "The certificate and key of its authority: new members get certificates by it."
+                            description: "The authorities that may have issued the other side's certificate."
+                        description: "The certificate and key of its authority: it issues the new members' certificates."
                       passwordFile:
                         type: string
                         minLength: 1
@@ -1487,7 +1487,7 @@ spec:
                       description: Native or Etcd, by its process; none until known.
                     version:
                       type: string
-                      description: The release of etcd that it says it is.
+                      description: The release of etcd that it reports.
                     runsOldProgram:
                       type: boolean
                       description: Whether its program was replaced since it started.
@@ -1522,7 +1522,7 @@ spec:
               lastMemberNumber:
                 type: integer
                 format: int64
-                description: "The highest number that a member in a pod was named by: none is used twice."
+                description: The highest number in the name of a member in a pod; no number is used twice.
               backup:
                 type: object
                 properties:
@@ -1562,7 +1562,7 @@ spec:
                         description: The raft term of that entry.
                       clusterID:
                         type: string
-                        description: The cluster that it is of, hexadecimal.
+                        description: The id of the cluster that it belongs to, hexadecimal.
                       member:
                         type: string
                         description: The member it was read from.
@@ -1578,7 +1578,7 @@ spec:
                   lastScheduledTime:
                     type: string
                     format: date-time
-                    description: The newest scheduled time that a snapshot was taken, or given up, for.
+                    description: The latest scheduled time for which a snapshot was taken or given up.
                   nextScheduledTime:
                     type: string
                     format: date-time
@@ -1589,7 +1589,7 @@ spec:
                     description: Scheduled times that passed with no snapshot.
                   lastFailure:
                     type: string
-                    description: Why the last snapshot that failed did.
+                    description: Why the last failed snapshot failed.
                   failedSnapshots:
                     type: integer
                     format: int64
@@ -1622,7 +1622,7 @@ spec:
                       seconds:
                         type: integer
                         format: int64
-                        description: How long ago nothing was missing.
+                        description: How long ago the archive was last complete.
                     description: What the archive of the log lacks.
                   verification:
                     type: object
@@ -1733,15 +1733,15 @@ spec:
                         ends:
                           type: string
                           format: date-time
-                          description: "When the authority's certificate ends."
+                          description: "When the authority's certificate expires."
                         signsSince:
                           type: string
                           format: date-time
-                          description: Since when certificates are issued by it.
+                          description: Since when it issues certificates.
                         neededUntil:
                           type: string
                           format: date-time
-                          description: When the last certificate ends that it issued to a client.
+                          description: When the last client certificate that it issued expires.
                         adopted:
                           type: boolean
                           description: Whether it came with a cluster that was adopted.
@@ -1749,8 +1749,8 @@ spec:
                   certificateExpiry:
                     type: string
                     format: date-time
-                    description: When the first certificate ends.
-                description: Certificates and when they end; left out where there are none.
+                    description: When the first certificate expires.
+                description: Certificates and when they expire; left out where there are none.
               operation:
                 type: object
                 required:
@@ -1855,7 +1855,7 @@ spec:
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that the other side's certificate must be by."
+                            description: "The authorities that may have issued the other side's certificate."
                         description: What to show its members, where they ask for a certificate.
                       authority:
                         type: object
@@ -1874,8 +1874,8 @@ spec:
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that the other side's certificate must be by."
-                        description: "The certificate and key of its authority: new members get certificates by it."
+                            description: "The authorities that may have issued the other side's certificate."
+                        description: "The certificate and key of its authority: it issues the new members' certificates."
                       passwordFile:
                         type: string
                         minLength: 1
@@ -1940,7 +1940,7 @@ spec:
                         removedAt:
                           type: string
                           format: date-time
-                          description: When it was no member any more.
+                          description: When it stopped being a member.
                     description: The members that the adopted cluster had.
                   listed:
                     type: array
@@ -1955,7 +1955,7 @@ spec:
                   completedAt:
                     type: string
                     format: date-time
-                    description: When the last member of the adopted cluster was gone.
+                    description: When the last member of the adopted cluster was removed.
                   withdrawnAt:
                     type: string
                     format: date-time
@@ -2127,7 +2127,7 @@ spec:
                     description: The raft term of that entry.
                   clusterID:
                     type: string
-                    description: The cluster that it is of, hexadecimal.
+                    description: The id of the cluster that it belongs to, hexadecimal.
                   member:
                     type: string
                     description: The member it was read from.
@@ -2204,7 +2204,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: A path, or a URI with file:/// or s3://; of the backup store the best snapshot for the target when left out.
+                description: "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target."
               target:
                 type: object
                 properties:
@@ -2215,7 +2215,7 @@ spec:
                     type: integer
                     format: int64
                     minimum: 1
-                    description: Everything before the next revision after this.
+                    description: Everything up to and including this revision.
                   time:
                     type: string
                     format: date-time
@@ -2263,7 +2263,7 @@ spec:
               expires:
                 type: string
                 format: date-time
-                description: When the plan ends, unless it was begun; spec.expires goes before it.
+                description: When the plan expires unless it has begun; spec.expires takes precedence.
               basis:
                 type: object
                 properties:
@@ -2318,7 +2318,7 @@ spec:
                         description: The raft term of that entry.
                       clusterID:
                         type: string
-                        description: The cluster that it is of, hexadecimal.
+                        description: The id of the cluster that it belongs to, hexadecimal.
                       member:
                         type: string
                         description: The member it was read from.
@@ -2333,7 +2333,7 @@ spec:
                         type: integer
                         format: int64
                         minimum: 1
-                        description: Everything before the next revision after this.
+                        description: Everything up to and including this revision.
                       time:
                         type: string
                         format: date-time
@@ -2344,7 +2344,7 @@ spec:
                     description: The moment that was asked for.
                   resolved:
                     type: string
-                    description: What the target comes to, in words.
+                    description: What the target means, in words.
                   revision:
                     type: integer
                     format: int64
@@ -2380,7 +2380,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: Where the data is that the restore replaced.
+                    description: Where the replaced data was moved to.
                   sources:
                     type: array
                     items:
@@ -2488,7 +2488,7 @@ spec:
                 description: "The schedule's time zone, an IANA name; UTC when left out."
               suspend:
                 type: boolean
-                description: While true, the schedule rests.
+                description: While true, no scheduled snapshots are taken.
                 default: false
               load:
                 type: object
@@ -2521,7 +2521,7 @@ spec:
                   unavailable:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: "The longest time in which no write, or no read, is answered. When left out: 2s, or as long as recovery where writes are refused until then: member-loss, quorum-loss, restore, full-disk."
+                    description: "The longest time in which no write, or no read, is answered. When left out: 2s; but as long as recovery in member-loss, quorum-loss, restore and full-disk, which refuse writes until then."
                   recovery:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"

@@ -1,7 +1,7 @@
 public import Domain
 public import Runtimes
 
-/// Where members run, by each cluster's ``RuntimeKind``: the one place that tells clusters of one kind from those of another.
+/// Hands each call to the runtime of the cluster's ``RuntimeKind``.
 public struct ChosenRuntime: Runtime {
     private let processes: any Runtime
     private let hosts: any Runtime

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Glibc
 public import Platform
 
@@ -29,10 +30,10 @@ public struct SnapshotLocation: Sendable, Hashable {
 
     /// Reads `file:///…`, `file://localhost/…`, `s3://BUCKET/…`, or a path.
     public static func parse(_ text: String) throws(BackupError) -> SnapshotLocation {
-        if Self.isInBucket(text) {
+        if let kind = BucketKind(uri: text) {
             let uri = try Self.inBucket(text)
-            guard uri.dropFirst(Self.bucketScheme.count).contains("/") else {
-                throw BackupError(.refused, "\(text): names a bucket and no file in it: s3://BUCKET/NAME.snapshot")
+            guard uri.dropFirst(kind.uriPrefix.count).contains("/") else {
+                throw BackupError(.refused, "\(text): names a bucket and no file in it: \(kind.uriPrefix)BUCKET/NAME.snapshot")
             }
             return SnapshotLocation(path: uri)
         }
@@ -48,7 +49,9 @@ public struct SnapshotLocation: Sendable, Hashable {
         guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")), text[colon...].hasPrefix("://") else { return nil }
         let scheme = text[..<colon].lowercased()
         guard scheme == "file" else {
-            throw BackupError(.refused, "\(text): snapshots are read from paths, file:// and s3://, not from \(scheme)://")
+            throw BackupError(
+                .refused, "\(text): snapshots are read from paths, file:// and \(BucketKind.uriPrefixes), not from \(scheme)://"
+            )
         }
         var rest = text[colon...].dropFirst(3)
         if rest.hasPrefix("localhost/") { rest = rest.dropFirst("localhost".count) }
@@ -72,28 +75,29 @@ public struct SnapshotLocation: Sendable, Hashable {
         return path
     }
 
-    private static let bucketScheme = "s3://"
-
     /// Whether a path or URI is that of something in a bucket.
     public static func isInBucket(_ path: String) -> Bool {
-        path.prefix(self.bucketScheme.count).lowercased() == self.bucketScheme
+        BucketKind(uri: path) != nil
     }
 
     /// The one form of a URI of a bucket, or of a file or directory in it: without `/` at its end. Names are taken as they are:
     /// in URIs of buckets nothing is percent-encoded.
     public static func inBucket(_ text: String) throws(BackupError) -> String {
-        var parts = text.dropFirst(self.bucketScheme.count).split(separator: "/", omittingEmptySubsequences: false)[...]
+        guard let scheme = BucketKind(uri: text)?.uriPrefix else {
+            throw BackupError(.refused, "\(text): expected a URI that begins with \(BucketKind.uriPrefixes)")
+        }
+        var parts = text.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false)[...]
         let bucket = parts.popFirst() ?? ""
         // Stores differ in what else they allow; what has an `@` or `:` is the address of a machine.
         guard !bucket.isEmpty, bucket.utf8.allSatisfy(self.isOfBucketName), bucket != ".", bucket != ".." else {
             throw BackupError(
-                .refused, "\(text): s3:// must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\"")
+                .refused, "\(text): \(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\"")
         }
         while parts.last?.isEmpty == true { parts.removeLast() }
         for part in parts where ["", ".", ".."].contains(part) {
             throw BackupError(.refused, "\(text): expected a name between two \"/\", not \"\(part)\"")
         }
-        let uri = self.bucketScheme + ([bucket] + parts).joined(separator: "/")
+        let uri = scheme + ([bucket] + parts).joined(separator: "/")
         guard !uri.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }), uri.utf8.count <= 1024 else {
             throw BackupError(.refused, "\"\(text)\" names no file: it is too long, or has control characters")
         }

@@ -64,6 +64,8 @@ public struct RuntimeSpec: Sendable, Hashable {
     /// Members in pods; nil elsewhere.
     public var kubernetes: KubernetesRuntimeSpec?
 
+    public var kind: RuntimeKind { self.kubernetes != nil ? .pods : self.hosts != nil ? .hosts : .processes }
+
     public init() {}
 }
 
@@ -157,6 +159,8 @@ public struct BackupStoreSpec: Sendable, Hashable {
     public var directory: DirectoryStoreSpec?
     /// A bucket in place of a directory.
     public var s3: S3StoreSpec?
+
+    public var isInBucket: Bool { self.s3 != nil }
 
     public init() {}
 }

@@ -1,3 +1,5 @@
+internal import Domain
+
 /// Members in pods of the cluster's namespace, one in each, with a claim for its data.
 public struct KubernetesRuntimeSpec: Sendable, Hashable {
     /// What pods run; the controller's own image when nil.
@@ -53,15 +55,6 @@ public struct ClientServiceSpec: Sendable, Hashable {
 }
 
 extension RuntimeSpec {
-    /// Where members run, which is chosen once.
-    public enum Kind: Sendable, Hashable {
-        case processes
-        case hosts
-        case pods
-    }
-
-    public var kind: Kind { self.kubernetes != nil ? .pods : self.hosts != nil ? .hosts : .processes }
-
     /// Keeps a cluster in its pods whose owner leaves the runtime out.
     public mutating func complete(from existing: RuntimeSpec?) {
         if existing?.kind == .pods, self == RuntimeSpec() { self.kubernetes = KubernetesRuntimeSpec() }

@@ -1,4 +1,5 @@
 public import ClusterAPI
+internal import Domain
 public import Operator
 public import Platform
 public import Reconcile

@@ -1,5 +1,5 @@
 public import ClusterAPI
-internal import Domain
+public import Domain
 public import EtcdAPI
 public import Platform
 

@@ -162,7 +162,7 @@ enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        guard draft.spec.backup?.store.s3 != nil, let stored else { return }
+        guard draft.spec.backup?.store.isInBucket == true, let stored else { return }
         report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
         report.unsent = draft.unsentLog
     }

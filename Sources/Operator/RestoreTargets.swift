@@ -1,4 +1,4 @@
-public import ClusterAPI
+internal import ClusterAPI
 public import Domain
 internal import Platform
 

@@ -1,16 +1,4 @@
-/// Where a cluster's members run. It is chosen when the cluster is made, and stays.
-public enum RuntimeKind: String, Sendable, Hashable, CaseIterable {
-    /// As processes of the controller's own machine.
-    case processes
-    /// On machines with agents.
-    case hosts
-    /// In pods of Kubernetes, one for each member, with an agent as its first process.
-    case pods
-}
-
 extension ClusterPlace {
-    public var runtime: RuntimeKind { self.pods != nil ? .pods : self.usesHosts ? .hosts : .processes }
-
     /// The service by which applications reach members in pods.
     public var clientService: String { "\(self.name)-client" }
 }

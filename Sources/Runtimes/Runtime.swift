@@ -188,6 +188,8 @@ public struct ClusterPlace: Sendable, Hashable, Codable {
     public var pods: PodPlace?
     public var engine: EngineChoice
 
+    public var runtime: RuntimeKind { self.pods != nil ? .pods : self.usesHosts ? .hosts : .processes }
+
     public init(name: String, dataDirectory: String, host: String, engine: EngineChoice) {
         self.name = name
         self.dataDirectory = dataDirectory

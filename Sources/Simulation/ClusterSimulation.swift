@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 
 /// A cluster with its controller, whole, from a seed: it is made and scaled, loses a member's disk, fills its databases, loses

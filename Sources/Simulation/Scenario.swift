@@ -1,5 +1,5 @@
 public import ClusterAPI
-internal import Domain
+public import Domain
 internal import Operator
 internal import Platform
 internal import Reconcile

@@ -1,4 +1,5 @@
 internal import Certificates
+internal import Domain
 internal import Logging
 internal import Platform
 internal import Runtimes

@@ -1,5 +1,6 @@
 internal import ClusterAPI
 internal import Console
+internal import Domain
 internal import EmbeddedStore
 internal import EtcdWire
 internal import FakeKubernetes

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Operator
 import ClusterAPI
 import Console

@@ -1,3 +1,4 @@
+import Domain
 import EtcdAPI
 import Platform
 import Runtimes

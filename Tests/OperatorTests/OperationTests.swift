@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import Platform
 import Testing
 

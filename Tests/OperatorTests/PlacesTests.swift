@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import Glibc
 import Platform
 import Runtimes

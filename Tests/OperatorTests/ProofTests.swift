@@ -1,5 +1,6 @@
 import Backups
 import ClusterAPI
+import Domain
 import Platform
 import Runtimes
 import Testing

@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import EtcdWire
 import Platform
 import Runtimes

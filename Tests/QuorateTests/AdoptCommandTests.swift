@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import NIOHTTP1

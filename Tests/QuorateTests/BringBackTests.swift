@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import NIOHTTP1
 internal import Platform
 internal import Testing

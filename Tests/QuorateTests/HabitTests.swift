@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import ClusterAPI
+internal import Domain
 internal import NIOHTTP1
 internal import Platform
 internal import Recovery

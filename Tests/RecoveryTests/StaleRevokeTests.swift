@@ -1,4 +1,5 @@
 import Bolt
+import Domain
 import EtcdWire
 import Platform
 import Recovery

@@ -1,5 +1,6 @@
 import Bolt
 import Bolt
+import Domain
 import EtcdWire
 import Mutations
 import Platform

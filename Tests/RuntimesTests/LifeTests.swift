@@ -1,3 +1,4 @@
+internal import Domain
 internal import Glibc
 internal import Platform
 internal import Testing

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Glibc
 internal import Platform
 internal import Testing
@@ -136,7 +137,9 @@ struct PlaceTests {
             let cluster = machine.cluster("c")
             await fails(.refused) { try await runtime.start("a", of: cluster, with: options([])) }
             await fails(.refused) {
-                try await runtime.fill("a", of: cluster, from: DataOrigin(source: "/x", token: "t")) { _, _ in "" }
+                try await runtime.fill("a", of: cluster, from: DataOrigin(source: "/x", token: "t")) { _, _ in
+                    RestoredData(revision: 1, startRevision: 1, sources: [])
+                }
             }
             try await runtime.stop("a", of: cluster, grace: .zero)
             #expect(try await runtime.members(of: cluster).isEmpty)

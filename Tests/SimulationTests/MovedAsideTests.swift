@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import Operator
 import Platform
 import Reconcile

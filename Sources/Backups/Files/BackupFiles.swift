@@ -1,3 +1,4 @@
+public import Domain
 public import Platform
 
 /// The files of a backup store, by name: `orders-20261122T230000Z.snapshot`, `archive/62845eec-0/…`. In a directory, in a
@@ -144,6 +145,23 @@ public enum BackupPlace: Sendable, Hashable {
         switch self {
         case .directory(let path): path
         case .s3(let place): place.uri
+        }
+    }
+
+    /// Nil for a directory. A bucket may be slow or away, and locks nothing.
+    public var bucketKind: BucketKind? {
+        switch self {
+        case .directory: nil
+        case .s3: .s3
+        }
+    }
+
+    public var isInBucket: Bool { self.bucketKind != nil }
+
+    /// The store that a URI alone names: the environment says how it is reached.
+    public init(_ kind: BucketKind, bucket: String, prefix: String) {
+        switch kind {
+        case .s3: self = .s3(S3Place(bucket: bucket, prefix: prefix))
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import Domain
 internal import YAML
 
 extension Format where Value == String {
@@ -75,8 +76,12 @@ extension Format where Value == String {
             if text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) {
                 return "must not have control characters"
             }
-            let isKnown = ["file:///", "file://localhost/", "s3://"].contains { text.hasPrefix($0) }
-            if text.contains("://"), !isKnown { return "must be a path, or a URI that begins with file:/// or s3://" }
+            let isKnown = (["file:///", "file://localhost/"] + BucketKind.allCases.map(\.uriPrefix)).contains {
+                text.hasPrefix($0)
+            }
+            if text.contains("://"), !isKnown {
+                return "must be a path, or a URI that begins with file:/// or \(BucketKind.uriPrefixes)"
+            }
             return text.utf8.count > 4096 ? "must be at most 4096 bytes" : nil
         }
     }

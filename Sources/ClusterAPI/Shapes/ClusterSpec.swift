@@ -52,7 +52,7 @@ extension EtcdClusterSpec: Fielded {
         list.warning("runtime", "storage", message: self.smallClaim)
         list.warning(
             "backup", "runtime",
-            message: self.runtime.kubernetes != nil && self.backup.map { $0.store.s3 == nil } ?? false
+            message: self.runtime.kubernetes != nil && self.backup.map { !$0.store.isInBucket } ?? false
                 ? "a controller that runs in a pod loses its directories with it: keep snapshots in a bucket, store.s3" : nil)
         list.warning(
             "recovery",

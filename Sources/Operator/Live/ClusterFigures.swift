@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 internal import Reconcile
 internal import Synchronization

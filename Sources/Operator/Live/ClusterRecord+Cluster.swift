@@ -141,7 +141,7 @@ extension LiveHands {
             }
             self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
         }
-        guard case .s3 = places.backups else { return await write() }
+        guard places.backups.isInBucket else { return await write() }
         // A bucket that is away holds nobody up.
         Task { await write() }
     }

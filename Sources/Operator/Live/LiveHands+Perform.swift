@@ -1,5 +1,6 @@
 internal import Backups
 public import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
@@ -197,7 +198,7 @@ extension LiveHands {
             _ = try? await store.release(places.snapshotOwner)
             _ = try? await store.removeRecord(of: places.cluster.uid)
         }
-        guard case .s3 = places.backups else { return await release() }
+        guard places.backups.isInBucket else { return await release() }
         await within(.seconds(10), self.clock, release)
         self.listings.change(places.backups)
     }
@@ -236,7 +237,7 @@ extension LiveHands {
         var listing: SnapshotListing?
         do throws(BackupError) { listing = try await store.list() } catch {
             // A bucket that does not answer says nothing of the snapshot in it.
-            if case .s3 = places.backups, uri.hasPrefix("\(places.backups.path)/") { throw error }
+            if places.backups.isInBucket, uri.hasPrefix("\(places.backups.path)/") { throw error }
         }
         if let manifest = listing?.snapshots.first(where: { $0.uri == uri }) {
             try await store.verify(manifest) { done, total in

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 internal import Recovery
 internal import Runtimes

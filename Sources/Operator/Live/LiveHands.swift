@@ -90,19 +90,18 @@ extension LiveEyes {
 
     private func observeSnapshots(_ places: Places, _ observed: inout ObservedCluster) async {
         let (store, owner) = (self.store(places.backups), places.snapshotOwner)
-        switch places.backups {
-        case .directory:
-            do throws(BackupError) {
-                observed.snapshots = try await store.list(of: owner)
-            } catch {
-                observed.storeTrouble = StoreTrouble(error)
-            }
-        case .s3:
+        if places.backups.isInBucket {
             let look = await self.listings.look(at: places.backups, for: owner) { () throws(BackupError) in
                 try await store.list(of: owner)
             }
             observed.snapshots = look.snapshots
             observed.storeTrouble = look.trouble
+        } else {
+            do throws(BackupError) {
+                observed.snapshots = try await store.list(of: owner)
+            } catch {
+                observed.storeTrouble = StoreTrouble(error)
+            }
         }
         if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
     }
@@ -120,8 +119,7 @@ extension LiveEyes {
         let isLeader = member.place.name == leader
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
-        var bucket: BackupPlace?
-        if case .s3 = places.backups { bucket = places.backups }
+        let bucket = places.backups.isInBucket ? places.backups : nil
         let source = LogArchives.Source(
             cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool, bucket: bucket,
             log: "\(member.place.dataDirectory)/member/wal", endpoints: running.map(\.place.clientURL),

@@ -1,5 +1,6 @@
 internal import Backups
 public import ClusterAPI
+internal import Domain
 internal import Glibc
 internal import Runtimes
 
@@ -36,11 +37,11 @@ extension Places {
     /// Whether both clusters have their snapshots at one place of a bucket. The endpoint does not count: a snapshot's URI says
     /// nothing of it.
     private func bucketCollision(with other: Places) -> Collision? {
-        guard case .s3 = self.backups, case .s3 = other.backups,
+        guard let kind = self.backups.bucketKind, kind == other.backups.bucketKind,
             let relation = Self.relation(of: self.backups.path, to: other.backups.path)
         else { return nil }
         return Collision(
-            field: "spec.backup.store.s3.prefix",
+            field: "spec.backup.store.\(kind.rawValue).prefix",
             message: "\(self.backups.path) \(relation) the backup store of \(other.cluster.key), \(other.backups.path): "
                 + "\(self.cluster.key) needs a prefix of its own")
     }

@@ -1,5 +1,6 @@
 internal import Bolt
 internal import Digests
+internal import Domain
 internal import EtcdWire
 internal import Platform
 

@@ -1,4 +1,5 @@
 internal import Backups
+internal import Domain
 internal import Platform
 
 /// What a restore will do: which log it uses, which database it starts from, and where it ends.

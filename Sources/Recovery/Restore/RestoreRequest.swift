@@ -1,6 +1,6 @@
 public import Backups
 public import Domain
-public import Platform
+internal import Platform
 
 /// What to restore, from which sources, and into which cluster.
 public struct RestoreRequest: Sendable, Hashable {

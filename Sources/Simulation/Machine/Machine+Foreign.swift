@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import MemberCore
 internal import Platform
 internal import Runtimes

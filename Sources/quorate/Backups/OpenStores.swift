@@ -48,7 +48,7 @@ final class OpenStores: BackupStores {
         if let files = self.state.withLock({ $0.files[place] }) { return files }
         var files = try self.open(place)
         // In a bucket the open end of an archive is in pieces.
-        if case .s3 = place { files = PiecedFiles(files, readsAtOnce: 8) }
+        if place.isInBucket { files = PiecedFiles(files, readsAtOnce: 8) }
         return self.state.withLock { state in
             // Somebody else may have been quicker.
             if let first = state.files[place] { return first }

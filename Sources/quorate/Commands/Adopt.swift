@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Certificates
 internal import ClusterAPI
+internal import Domain
 internal import EtcdAPI
 internal import EtcdClient
 internal import Platform

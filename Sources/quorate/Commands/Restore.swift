@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 
 struct Restore: ControllerCommand {

@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Platform
 internal import YAML
 
 /// Clusters as the dashboard's page gets them: each has its ``EtcdCluster/troubles`` beside its status, so that the page ranks

@@ -112,7 +112,7 @@ enum DrillCopy {
             try await client.get(EtcdCluster.self, order.spec.clusterRef)
         }
         // The copy's controller reads the snapshot with what the spec says of its bucket.
-        if case .s3 = Places(cluster).backups { _ = try OpenStores.shared.files(of: Places(cluster).backups) }
+        if Places(cluster).backups.isInBucket { _ = try OpenStores.shared.files(of: Places(cluster).backups) }
         let newest = cluster.status.backup.lastSnapshot
         return (cluster, self.source(newest.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) }))
     }

@@ -1,6 +1,7 @@
 internal import Agents
 internal import ArgumentParser
 internal import Backups
+internal import Domain
 internal import EtcdAPI
 internal import Logging
 internal import Platform
@@ -58,15 +59,18 @@ struct RecoverOptions: ParsableArguments {
     func run(dataDirectory: String, stores: [String]) throws -> RecoveryRun? {
         guard self.recover else { return nil }
         let beside = Files.absolute("\(dataDirectory)/..")
-        let directories = stores.filter { !$0.hasPrefix("s3://") }.map(Files.absolute)
+        let directories = stores.filter { BucketKind(uri: $0) == nil }.map(Files.absolute)
         // Where agents have the clusters' members.
         let clusters = ([beside] + directories).map { "\($0)/clusters" }
         var places: [BackupPlace] = directories.map { .directory($0) }
-        for uri in stores where uri.hasPrefix("s3://") {
-            let parts = uri.dropFirst("s3://".count).split(separator: "/", maxSplits: 1)
-            guard let bucket = parts.first else { throw ValidationError("--store takes s3://BUCKET/PREFIX, not \"\(uri)\"") }
+        for uri in stores {
+            guard let kind = BucketKind(uri: uri) else { continue }
+            let parts = uri.dropFirst(kind.uriPrefix.count).split(separator: "/", maxSplits: 1)
+            guard let bucket = parts.first else {
+                throw ValidationError("--store takes \(kind.uriPrefix)BUCKET/PREFIX, not \"\(uri)\"")
+            }
             let prefix = parts.dropFirst().joined().split(separator: "/").joined(separator: "/")
-            places.append(.s3(S3Place(bucket: String(bucket), prefix: prefix)))
+            places.append(BackupPlace(kind, bucket: String(bucket), prefix: prefix))
         }
         return RecoveryRun(
             isApproved: self.approve, replacesAuthorities: self.newAuthority,

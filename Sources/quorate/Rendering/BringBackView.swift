@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 
 /// What `restore --prefix` prints.
 enum BringBackView {

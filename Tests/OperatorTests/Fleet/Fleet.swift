@@ -1,6 +1,7 @@
 import Backups
 import ClusterAPI
 import Digests
+import Domain
 import EmbeddedStore
 import EtcdAPI
 import EtcdWire

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterAPI
+internal import Domain
 internal import Runtimes
 
 // etcd's users, where the spec has `auth`. Without it they are left to people.

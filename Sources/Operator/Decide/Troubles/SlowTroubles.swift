@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Domain
 internal import Platform
 
 // Disks and links that are slow. Limits are those of etcd's own alerts, but for the log: the leader sends no heartbeats while
@@ -77,7 +78,7 @@ extension TroubleView {
 
     private var sharesDisk: Bool {
         let runtime = self.input.cluster.spec.runtime
-        return runtime.hosts == nil && runtime.kubernetes == nil && self.values.count > 1
+        return runtime.kind == .processes && self.values.count > 1
     }
 
     private func whereabouts(of member: String) -> String {
