@@ -198,6 +198,9 @@ actor Machine {
     /// - Returns: Whether they came to.
     func fill() -> Bool {
         for _ in 0..<500 {
+            // A client waits out an election, for as long as its request may take.
+            let end = self.cluster.now + .seconds(7)
+            while self.leader == nil, self.cluster.now < end { self.step() }
             guard let member = self.leader else { return false }
             let put = PutRequest(key: Array("full".utf8), value: Array(repeating: 1, count: 32 << 10))
             guard case .failure(.noSpace)? = self.ask(member, .put(put), timeout: .seconds(7)) else { continue }
