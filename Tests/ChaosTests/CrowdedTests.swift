@@ -16,12 +16,22 @@ struct CrowdedTests {
         let connector = GRPCConnector()
         let connection = connector.connect(to: [member.clientURL], timeout: .seconds(10), as: nil)
         _ = try await connection.put(PutRequest(key: [1], value: [1]))
+        // An idle connection would rightly be closed to make room for the crowd: a watch keeps this one in use.
+        let (responses, sender) = AsyncStream.makeStream(of: WatchResponse.self)
+        let watch = Task {
+            defer { sender.finish() }
+            try await connection.watch(WatchCreateRequest(key: [2])) { sender.yield($0) }
+        }
+        defer { watch.cancel() }
+        var told = responses.makeAsyncIterator()
+        #expect(await told.next()?.created == true)
         let crowd = try (0..<400).map { _ in try #require(Sockets.connect(to: member.clientPort)) }
         defer { for socket in crowd { close(socket) } }
         // As who speaks HTTP/2 may be silent for hours.
         let hello = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + [0, 0, 0, 4, 0, 0, 0, 0, 0]
         for socket in crowd { _ = Sockets.send(hello[...], socket) }
         _ = try await connection.put(PutRequest(key: [2], value: [2]))
+        #expect(await told.next()?.events.map(\.kv.value) == [[2]])
         // Writes a new database beside the old one.
         _ = try await connection.defragment()
         #expect(try await connection.range(RangeRequest(key: [2])).kvs.count == 1)
@@ -29,6 +39,7 @@ struct CrowdedTests {
         try await poll(within: .seconds(5), "all but 128 are closed") {
             crowd.count(where: { Self.isClosed($0) }) >= 400 - 128 ? () : nil
         }
+        watch.cancel()
         await connector.close()
         try await member.stop()
     }

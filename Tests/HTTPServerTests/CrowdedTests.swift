@@ -67,6 +67,26 @@ struct CrowdedTests {
         }
     }
 
+    @Test("A client that makes short calls is idle since its last one, not since it connected")
+    func shortCalls() async throws {
+        try await self.run { live, port, _ in
+            func served() throws -> RawClient {
+                let client = try RawClient(port: port, greets: false)
+                client.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
+                #expect(self.read(client, until: "served").contains("200 OK"))
+                return client
+            }
+            let first = try RawClient(port: port)
+            #expect(first.call("/test.Live/Echo", [1]).messages == [[1]])
+            var crowd = try (0..<6).map { _ in try served() }
+            #expect(first.call("/test.Live/Echo", [2], stream: 3).messages == [[2]])
+            crowd.append(try served())
+            try await poll(within: .seconds(5), "one has made room") { live.server.connectionCount == 7 ? () : nil }
+            #expect(first.call("/test.Live/Echo", [3], stream: 5).messages == [[3]])
+            withExtendedLifetime(crowd) {}
+        }
+    }
+
     @Test("Where all connections are in use, who comes is told so at once, over HTTP/1 and over HTTP/2")
     func busy() async throws {
         try await self.run { _, port, tell in

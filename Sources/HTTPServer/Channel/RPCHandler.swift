@@ -43,7 +43,10 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = self.unwrapInboundIn(data)
         self.rpc.counter.reads(bytes: bytes.readableBytes)
-        self.rpc.received(bytes, at: .now())
+        let (lastStream, now) = (self.rpc.http2.lastStream, NIODeadline.now())
+        self.rpc.received(bytes, at: now)
+        // Most calls begin and end between two ticks, which would take the busiest client for one that never asked anything.
+        if self.rpc.http2.lastStream != lastStream, self.presence.idleSince != nil { self.presence.isIdle(since: now) }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
