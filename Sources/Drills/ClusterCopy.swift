@@ -1,4 +1,5 @@
 public import ClusterAPI
+internal import Domain
 public import YAML
 
 extension EtcdCluster {
@@ -14,6 +15,11 @@ extension EtcdCluster {
     ) -> (cluster: EtcdCluster, notes: [String]) {
         var notes: [String] = []
         var copy = EtcdCluster(metadata: ObjectMeta(name: self.metadata.name), spec: self.spec)
+        // The copy's controller has neither machines nor Kubernetes.
+        copy.spec.runtime = RuntimeSpec()
+        if self.spec.runtime.kind != .processes {
+            notes.append("The copy's members are processes of one machine: its times say nothing of your network and disks.")
+        }
         copy.spec.runtime.process.dataDirectory = "\(directory)/data"
         copy.spec.runtime.process.host = "127.0.0.1"
         copy.spec.engine.binaryDirectory = self.spec.engine.binaryDirectory.map(resolve)

@@ -1,4 +1,5 @@
 import ClusterAPI
+import Domain
 import Drills
 import Platform
 import Testing
@@ -41,6 +42,20 @@ import YAML
         #expect(copy.metadata.uid.isEmpty)
         #expect(notes.isEmpty)
         #expect(!copy.specDocument.yaml().contains("/srv"))
+    }
+
+    /// The copy's controller would wait for ever for machines or pods.
+    @Test(arguments: RuntimeKind.allCases) func aCopyRunsOnThisMachine(_ kind: RuntimeKind) {
+        var original = Self.original()
+        switch kind {
+        case .processes: break
+        case .hosts: original.spec.runtime.hosts = HostsSpec()
+        case .pods: original.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        }
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
+        let (copy, notes) = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
+        #expect(copy.spec.runtime.kind == .processes && copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
+        #expect(notes.contains { $0.contains("processes of one machine") } == (kind != .processes))
     }
 
     @Test func goingBackToAMomentNeedsAnArchive() {
