@@ -29,11 +29,18 @@ public struct ReplyBatch: Sendable {
         var isSmallReply: Bool { if case .reply = self.kind { true } else { false } }
 
         /// Tells the writer of a stream that the event loop has these bytes now.
-        func arrive() {
+        /// - Parameter queue: Takes its bytes before they stop counting as in transit.
+        @inline(__always)
+        func arrive(after queue: () -> Void = {}) {
             switch self.kind {
-            case .message(let stream): stream.arrived(self.count)
-            case .messages(let stream, _, let source): stream.arrived(source.left)
-            case .reply, .longReply, .finish, .resume: break
+            case .message(let stream):
+                queue()
+                stream.arrived(self.count)
+            case .messages(let stream, _, let source):
+                let count = source.left
+                queue()
+                stream.arrived(count)
+            case .reply, .longReply, .finish, .resume: queue()
             }
         }
     }

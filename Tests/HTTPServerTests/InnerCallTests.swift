@@ -130,9 +130,12 @@ struct InnerCallTests {
             let stream = try live.server.stream("/test.Live/Flood", InnerRequest(), onMessage: taker.take)
             let call = try await poll(within: .seconds(10), "the stream opened") { live.openStreams.first }
             var count = 0
-            while call.canWrite {
-                live.send { $0.message(call, [UInt8](repeating: 7, count: 1_000)) }
-                count += 1
+            // In one batch: while the event loop takes a message over, it counts twice for a moment.
+            live.send { batch in
+                while call.canWrite {
+                    batch.message(call, [UInt8](repeating: 7, count: 1_000))
+                    count += 1
+                }
             }
             #expect(count == 10)
             _ = try await poll(within: .seconds(10), "the first came") { taker.messages.count == 1 ? true : nil }

@@ -135,7 +135,12 @@ final class InnerCall: LoopConnection {
     // MARK: What the handler does
 
     func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
-        entry.arrive()
+        // In this order, or a writer would see too much room in between.
+        entry.arrive { self.take(entry, arena) }
+        self.progressed()
+    }
+
+    private func take(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
         let bytes = { arena.getBytes(at: entry.start, length: entry.count) ?? [] }
         switch (entry.kind, self.phase) {
         case (.reply, .answering): self.complete(bytes())
