@@ -112,7 +112,7 @@ let core: [Target] = [
         isHot: true),
     tests("KineTableTests", ["Platform", "Domain", "CSQLite", "KineTable", "EtcdWire", "Bolt", "Recovery", "TestSupport"]),
     tests("HistoriesTests", ["Platform", "EtcdWire", "Store", "Histories"], exclude: ["Histories"]),
-    tests("DrillsTests", ["Platform", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills"]),
+    tests("DrillsTests", ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills"]),
     tests("PagesTests", ["Platform", "YAML", "ClusterAPI", "Drills", "Pages", "TestSupport"]),
     tests("GatewayTests", ["Platform", "EtcdWire", "Gateway"], exclude: ["Answers"]),
     tests("MemberCoreTests", ["Platform", "EtcdWire", "Bolt", "WriteAheadLog", "Raft", "Store", "MemberCore"]),

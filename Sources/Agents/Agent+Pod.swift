@@ -13,7 +13,8 @@ extension Agent {
         public var probePort = 7303
         /// Whether it is there to have files read, and runs no member: one that is none any more must not come back.
         public var onlyReads = false
-        /// The cluster of its member. A volume may have data of others: of those that had it before. Nil where that is not known.
+        /// The cluster of its member. A volume may have data of others: of those that had it before. Nil where that is not
+        /// known.
         public var clusterUID: String?
         /// How long the member may take to end in order. Kubernetes gives the pod a minute.
         public var grace: Duration = .seconds(45)

@@ -100,8 +100,8 @@ public struct Agent: Service {
             try? await gracefulShutdown()
             group.cancelAll()
         }
-        // Also where this task was cancelled: it must take its time all the same. Controllers keep connections open, and members
-        // do not wait for those.
+        // Also where this task was cancelled: it must take its time all the same. Controllers keep connections open, and
+        // members do not wait for those.
         let members = Task { if let pod { await self.endMembers(of: pod) } }
         await server.shutdown(grace: .seconds(5))
         await members.value

@@ -13,7 +13,7 @@ public enum HandshakeFailure {
                 ("ALERT_UNKNOWN_CA", "it does not trust the authority of the certificate that was shown"),
                 ("CERTIFICATE_EXPIRED", "the certificate that was shown has expired"),
                 ("CERTIFICATE_REVOKED", "the certificate that was shown is revoked"),
-                ("BAD_CERTIFICATE", "it refused the certificate, or wants one and got none; its log says why"),
+                ("BAD_CERTIFICATE", "it refused the certificate that was shown, or wants one and got none; its log says why"),
                 ("CERTIFICATE_UNKNOWN", "it refused the certificate that was shown; its log says why"),
                 ("HANDSHAKE_FAILURE", "it refused the connection: no cipher suite in common, or no certificate was shown"),
                 ("WRONG_VERSION_NUMBER", "it does not speak TLS on this port"),

@@ -5,8 +5,8 @@ public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
 
     /// - Parameters:
     ///   - text: `127.0.0.1:7300`, `[::1]:7300` or `unix:/run/quorate.sock`.
-    ///   - isSecured: Whether clients must show a certificate or a key. Else everybody who reaches the address can do everything, and it
-    ///     must be one of this machine.
+    ///   - isSecured: Whether clients must show a certificate or a key. Else everybody who reaches the address can do
+    ///     everything, and it must be one of this machine.
     public init(_ text: String, isSecured: Bool = false) throws(ListenError) {
         if text.hasPrefix("unix:") {
             let path = String(text.dropFirst("unix:".count))

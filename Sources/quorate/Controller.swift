@@ -90,8 +90,8 @@ enum Controller {
         }
     }
 
-    /// For how long the rest of archives is sent at the end: what a pod has not sent is gone with it. Who was deposed leaves that
-    /// to who leads now.
+    /// For how long the rest of archives is sent at the end: what a pod has not sent is gone with it. Who was deposed leaves
+    /// that to who leads now.
     private static var patienceWithBuckets: Duration { Task.isShuttingDownGracefully ? .seconds(10) : .zero }
 
     private static func run(

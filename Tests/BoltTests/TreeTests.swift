@@ -82,8 +82,8 @@ import Testing
         Damage(what: "reaches into the branch after it", offset: 3 * page + 16) { $0.set(3, Image.leaf(3, [element("m")])) },
         Damage(what: "has no element", offset: 2 * page + 10) { $0.bytes[2 * page + 10] = 0 },
         // What counts nothing, of a branch and of a bucket: bbolt writes neither.
-        Damage(what: "has no element", offset: 3 * page + 10) { $0.bytes[3 * page + 10] = 0 },
-        Damage(what: "has no element", offset: 8 * page + 10) { $0.bytes[8 * page + 10] = 0 },
+        Damage(what: "is empty", offset: 3 * page + 10) { $0.bytes[3 * page + 10] = 0 },
+        Damage(what: "is empty", offset: 8 * page + 10) { $0.bytes[8 * page + 10] = 0 },
         Damage(what: "is in use twice", offset: 2 * page + 40) { $0.set(2, Image.branch(2, [("a", 3), ("m", 3), ("p", 5)])) },
         Damage(what: "is in use twice", offset: 2 * page + 24) { $0.set(2, Image.branch(2, [("a", 2), ("m", 4), ("p", 5)])) },
         Damage(what: "page 12 is referred to, but there are only 12 pages", offset: 2 * page + 24) {

@@ -93,7 +93,7 @@ struct JoinTokenTests {
         #expect(token.fingerprint == JoinToken.fingerprint(of: own.certificate))
         #expect(token.refusal(by: own, now: now) == nil)
         #expect(token.refusal(by: other, now: now)?.contains("not made by this controller") == true)
-        #expect(token.refusal(by: own, now: now + .seconds(60))?.contains("has ended") == true)
+        #expect(token.refusal(by: own, now: now + .seconds(60))?.contains("has expired") == true)
         // A later end takes another proof.
         let longer = try #require(JoinToken("z" + text))
         #expect(longer.refusal(by: own, now: now) != nil)

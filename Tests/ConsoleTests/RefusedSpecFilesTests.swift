@@ -159,7 +159,7 @@ struct RefusedSpecFilesTests {
         await desk.restart()
         #expect(try await desk.cluster()?.spec.replicas == 3)
         let problem = try #require(try await desk.note()?.problem)
-        #expect(problem.reason == "Duplicate" && problem.message.contains("Only /specs/c.yaml is followed"))
+        #expect(problem.reason == "Duplicate" && problem.message.contains("Only /specs/c.yaml is used"))
         #expect(problem.message.contains("/specs/c_2026-12-01.yaml:3"))
         try await desk.store.close()
     }

@@ -57,8 +57,8 @@ extension EndToEnd {
             }
         }
 
-        /// Pauses the cluster as soon as a new member is in the list: it has yet to start, to catch up and to be promoted before
-        /// an old one may go. A command would take longer than the request that it sends.
+        /// Pauses the cluster as soon as a new member is in the list: it has yet to start, to catch up and to be promoted
+        /// before an old one may go. A command would take longer than the request that it sends.
         private static func pauseAtFirstMember(_ stage: Stage, _ load: AdoptLoad) async throws {
             try await load.follower.awaits("a new member joins") { $0.count == 4 }
             var request = HTTPClientRequest(url: "\(stage.controller.url)\(Stage.clusters)/orders")

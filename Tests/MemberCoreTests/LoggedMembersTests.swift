@@ -40,7 +40,7 @@ import Testing
         let parts = try MemberParts.open(configuration, disk: disk, circumstances)
         let (members, remarks) = (parts.store.members, parts.remarks)
         #expect(members == expected)
-        #expect(remarks.contains { $0.contains("behind the log") && $0.hasSuffix("99, \(String(id, radix: 16))") })
+        #expect(remarks.contains { $0.contains("older than the log's") && $0.hasSuffix("99, \(String(id, radix: 16))") })
     }
 
     @Test("Of a leader's snapshot the tree counts, and who votes by its configuration")

@@ -13,7 +13,7 @@ struct VerdictTests {
         var reason: String? {
             switch self {
             case .none: "it showed no certificate"
-            case .stranger: "is by \"other\", which is not among the trusted authorities"
+            case .stranger: "was issued by \"other\", which is not among the trusted authorities"
             case .expired: "ended at"
             case .early: "begins only at"
             case .revoked: "is revoked"

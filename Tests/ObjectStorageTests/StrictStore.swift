@@ -3,8 +3,8 @@ import Synchronization
 
 @testable import ObjectStorage
 
-/// A small S3 store in memory that takes nothing which S3 might refuse: it checks signatures, hashes, times, conditions, and the
-/// order and sizes of parts. It does what a test asks for to single requests.
+/// A small S3 store in memory that takes nothing which S3 might refuse: it checks signatures, hashes, times, conditions, and
+/// the order and sizes of parts. It does what a test asks for to single requests.
 final class StrictStore: StoreConnection {
     /// What happens to one request.
     enum Fault: Sendable, Hashable {

@@ -155,7 +155,7 @@ struct ProgressOfChangesTests {
         let waited = try await Self.run([begun, begun, done], "scale", "orders", "--replicas", "5", "--timeout", "1m")
         #expect(waited.status == .done && waited.out == asked.out && waited.notes.contains("Scaling: 3 of 5 members ready"))
         let late = try await Self.run([begun], "scale", "orders", "--replicas", "5", "--timeout", "2s")
-        #expect(late.status == .failed && late.notes.contains("after 2s etcdcluster/orders is not there yet"), "\(late.notes)")
+        #expect(late.status == .failed && late.notes.contains("after 2s, etcdcluster/orders is still scaling"), "\(late.notes)")
         var paused = begun
         paused.spec.paused = true
         let held = try await Self.run([paused], "scale", "orders", "--replicas", "5")

@@ -115,7 +115,8 @@ public struct BackupDisk: Disk {
     }
 
     /// All files below a directory, and what their names begin with.
-    /// - Parameter onlyNames: Where no list is kept, a folder may stand for all that is in it: an archive has thousands of files.
+    /// - Parameter onlyNames: Where no list is kept, a folder may stand for all that is in it: an archive has thousands of
+    ///   files.
     private func below(
         _ place: (files: any BackupFiles, name: String), _ path: String, _ operation: String, onlyNames: Bool = false
     ) throws(DiskError) -> (files: [BackupFile], prefix: String) {

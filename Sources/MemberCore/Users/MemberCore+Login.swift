@@ -23,8 +23,9 @@ extension MemberCore {
         var request = InternalAuthenticateRequest(name: check.request.name)
         if self.tokenVerifier == nil {
             request.simpleToken = SimpleTokens.makeLetters(&self.randomness)
-            // Members of etcd make the token of these letters and an index: early releases take that of the entry, later ones that
-            // of the entry before. Of two entries in a row, all of them have one token in common: that with the first's index.
+            // Members of etcd make the token of these letters and an index: early releases take that of the entry, later ones
+            // that of the entry before. Of two entries in a row, all of them have one token in common: that with the first's
+            // index.
             let header = RequestHeader(id: self.proposals.makeID())
             self.batch.append(InternalRaftRequest(operation: .authenticate(request), header: header).encoded())
         }

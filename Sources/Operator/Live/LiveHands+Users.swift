@@ -99,8 +99,8 @@ extension LiveHands {
         return true
     }
 
-    /// Comes as somebody from now on, once each member lets them in: one that has refused the password just before is asked again
-    /// a second later.
+    /// Comes as somebody from now on, once each member lets them in: one that has refused the password just before is asked
+    /// again a second later.
     private func logIn(as user: UserLogin, at endpoints: [String]) async throws {
         self.credentials.logIn(as: user, at: endpoints)
         for endpoint in endpoints {

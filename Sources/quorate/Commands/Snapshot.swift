@@ -68,8 +68,8 @@ struct Snapshot: ControllerCommand {
         let end = order.end.map { " until \($0)" } ?? ""
         return CommandError(
             .failed,
-            "\(order.reference) cannot be taken: \(order.status.message)\nThe controller goes on trying\(end). Follow it with:  "
-                + "quorate get es \(order.metadata.name) --watch")
+            "\(order.reference) cannot be taken: \(order.status.message)\nThe controller goes on trying\(end). "
+                + "Follow it with:  quorate get es \(order.metadata.name) --watch")
     }
 }
 
