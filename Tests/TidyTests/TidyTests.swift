@@ -57,6 +57,17 @@ struct TidyTests {
         self.expect(Rules.dead(self.files))
     }
 
+    @Test("Every planted bug is planted somewhere")
+    func planted() throws {
+        let list = try #require(self.files.first { $0.path == "Sources/EtcdWire/PlantedBug.swift" })
+        let cases = String(decoding: list.text, as: UTF8.self).split(separator: "\n").filter { $0.hasPrefix("    case ") }
+        let bugs = cases.flatMap { $0.split { !$0.isLetter }.dropFirst() }
+        let sources = self.files.filter { $0.isSwift && $0.room != nil }.map { String(decoding: $0.text, as: UTF8.self) }
+        let calls = sources.flatMap { $0.split(separator: "(").filter { $0.hasPrefix(".") } }
+        let missing = Set(bugs).subtracting(calls.map { $0.dropFirst().prefix(while: \.isLetter) })
+        #expect(bugs.count > 20 && missing.isEmpty, "\(missing)")
+    }
+
     @Test("What is exported has a comment")
     func comments() {
         self.expect(Rules.comments)

@@ -300,7 +300,7 @@ package struct MemberCore: ~Copyable {
         self.storage.apply(snapshot)
         var store = try MemberParts.store(backend, self.identity, self.configuration, self.leaseTime)
         try Self.restoreMembers(&store, snapshot)
-        store.adoptWatches(of: &self.store)
+        if !planted(.watchesLostWithSnapshot) { store.adoptWatches(of: &self.store) }
         let passwords = self.store.passwords
         self.store = store
         self.updateTokens(passwords)
