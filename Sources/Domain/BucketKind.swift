@@ -1,5 +1,5 @@
-/// A service that keeps a backup store elsewhere than in a directory. The raw value is the scheme of its URIs, and its field
-/// in `spec.backup.store`.
+/// A kind of object storage that can hold a backup store. The raw value is the scheme of its URIs, and names its field in
+/// `spec.backup.store`.
 public enum BucketKind: String, Sendable, Hashable, CaseIterable {
     case s3
 

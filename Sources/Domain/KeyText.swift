@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Keys for people and for JSON: as they are where all bytes are printable ASCII, others as `\xNN`.
 public enum KeyText {
     public static func printable(_ bytes: some Sequence<UInt8>) -> String {
@@ -6,8 +8,7 @@ public enum KeyText {
             if byte >= 0x20 && byte < 0x7F && byte != UInt8(ascii: "\\") {
                 text.unicodeScalars.append(Unicode.Scalar(byte))
             } else {
-                let digits = String(byte, radix: 16)
-                text += byte < 16 ? "\\x0\(digits)" : "\\x\(digits)"
+                text += "\\x\(hexadecimal([byte]))"
             }
         }
         return text

@@ -1,9 +1,9 @@
 public import Platform
 
-/// Which moment a restore brings back: as a command, an order and a restore of files all say it.
+/// Which moment a restore brings back.
 public enum RestoreTarget: Sendable, Hashable {
     /// Everything in the sources, with entries that may not have been committed: a client may have got a response to them.
-    /// Of a cluster that has its quorum, the source is a snapshot alone.
+    /// While a cluster has its quorum, the only source is a snapshot.
     case latest
     /// Everything before the first transaction after this revision.
     case revision(Int64)

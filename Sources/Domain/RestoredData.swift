@@ -15,11 +15,10 @@ public struct RestoredData: Sendable, Hashable {
     }
 }
 
-/// In `place.json`, and between agents and controller, it is one string that holds JSON. Places and agents of every version
-/// have it so.
+/// `place.json` stores it, and agents send it, as one string that holds JSON: earlier versions read that form.
 extension RestoredData: Codable {
     /// The string that is stored and sent.
-    public var text: String {
+    private var text: String {
         let node = Node.mapping([
             "revision": .int(self.revision), "startRevision": .int(self.startRevision),
             "sources": .sequence(self.sources.map { .string($0) }),
@@ -28,7 +27,7 @@ extension RestoredData: Codable {
     }
 
     /// Nil where the text is something else.
-    public init?(text: String) {
+    fileprivate init?(text: String) {
         guard let node = try? Node.read(json: Array(text.utf8)), let revision = node["revision"]?.int,
             let startRevision = node["startRevision"]?.int
         else { return nil }

@@ -18,7 +18,8 @@ extension EtcdCluster {
         // The copy's controller has neither machines nor Kubernetes.
         copy.spec.runtime = RuntimeSpec()
         if self.spec.runtime.kind != .processes {
-            notes.append("The copy's members are processes of one machine: its times say nothing of your network and disks.")
+            notes.append(
+                "The copy's members are processes of one machine, so these times do not measure your network and disks.")
         }
         copy.spec.runtime.process.dataDirectory = "\(directory)/data"
         copy.spec.runtime.process.host = "127.0.0.1"

@@ -158,7 +158,7 @@ public enum BackupPlace: Sendable, Hashable {
 
     public var isInBucket: Bool { self.bucketKind != nil }
 
-    /// The store that a URI alone names: the environment says how it is reached.
+    /// A store that only a URI names. Its endpoint and keys come from the environment.
     public init(_ kind: BucketKind, bucket: String, prefix: String) {
         switch kind {
         case .s3: self = .s3(S3Place(bucket: bucket, prefix: prefix))

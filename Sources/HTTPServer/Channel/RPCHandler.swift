@@ -45,7 +45,7 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
         self.rpc.counter.reads(bytes: bytes.readableBytes)
         let (lastStream, now) = (self.rpc.http2.lastStream, NIODeadline.now())
         self.rpc.received(bytes, at: now)
-        // Most calls begin and end between two ticks, which would take the busiest client for one that never asked anything.
+        // A tick sees only open streams, and most calls end before the next one. So a new call resets the idle time.
         if self.rpc.http2.lastStream != lastStream, self.presence.idleSince != nil { self.presence.isIdle(since: now) }
     }
 

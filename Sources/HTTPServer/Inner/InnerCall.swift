@@ -135,7 +135,7 @@ final class InnerCall: LoopConnection {
     // MARK: What the handler does
 
     func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
-        // In this order, or a writer would see too much room in between.
+        // The bytes count as queued before they leave transit, so a writer never sees too much room.
         entry.arrive { self.take(entry, arena) }
         self.progressed()
     }

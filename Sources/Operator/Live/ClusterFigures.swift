@@ -1,5 +1,4 @@
 internal import ClusterAPI
-internal import Domain
 internal import Platform
 internal import Reconcile
 internal import Synchronization

@@ -1,7 +1,7 @@
 public import ArgumentParser
-public import Domain
 internal import Certificates
 internal import ClusterAPI
+public import Domain
 internal import EtcdAPI
 internal import Operator
 internal import YAML
