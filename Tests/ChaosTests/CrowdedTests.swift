@@ -16,7 +16,7 @@ struct CrowdedTests {
         let connector = GRPCConnector()
         let connection = connector.connect(to: [member.clientURL], timeout: .seconds(10), as: nil)
         _ = try await connection.put(PutRequest(key: [1], value: [1]))
-        // An idle connection would rightly be closed to make room for the crowd: a watch keeps this one in use.
+        // A watch has a connection of its own, which is in use and must stay.
         let (responses, sender) = AsyncStream.makeStream(of: WatchResponse.self)
         let watch = Task {
             defer { sender.finish() }
@@ -30,16 +30,20 @@ struct CrowdedTests {
         // As who speaks HTTP/2 may be silent for hours.
         let hello = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + [0, 0, 0, 4, 0, 0, 0, 0, 0]
         for socket in crowd { _ = Sockets.send(hello[...], socket) }
-        _ = try await connection.put(PutRequest(key: [2], value: [2]))
-        #expect(await told.next()?.events.map(\.kv.value) == [[2]])
-        // Writes a new database beside the old one.
-        _ = try await connection.defragment()
-        #expect(try await connection.range(RangeRequest(key: [2])).kvs.count == 1)
         // Who has no place is told so at once.
         try await poll(within: .seconds(5), "all but 128 are closed") {
             crowd.count(where: { Self.isClosed($0) }) >= 400 - 128 ? () : nil
         }
+        // The connection of the first put was idle for longest and has made room. A write over it would race with its end.
+        let newcomer = GRPCConnector()
+        let late = newcomer.connect(to: [member.clientURL], timeout: .seconds(10), as: nil)
+        _ = try await late.put(PutRequest(key: [2], value: [2]))
+        #expect(await told.next()?.events.map(\.kv.value) == [[2]])
+        // Writes a new database beside the old one.
+        _ = try await late.defragment()
+        #expect(try await late.range(RangeRequest(key: [1], rangeEnd: [3])).kvs.count == 2)
         watch.cancel()
+        await newcomer.close()
         await connector.close()
         try await member.stop()
     }
