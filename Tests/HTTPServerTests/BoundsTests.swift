@@ -65,6 +65,17 @@ struct DoorkeeperTests {
         #expect(door.arrive(there) == .enters(leaving: []))
     }
 
+    @Test("Places that were given twice, since one that was to leave stayed, are taken back", arguments: [false, true])
+    func stayed(isOneClient: Bool) {
+        var door = Door(room: isOneClient ? 16 : 4)
+        func client(_ number: Int) -> Doorkeeper.Client { .address(isOneClient ? "10.0.0.1" : "127.0.0.\(min(number, 2))") }
+        for number in 1...4 { #expect(door.arrive(client(6 - number)) == .enters(leaving: [])) }
+        #expect(door.arrive(client(1)) == .enters(leaving: [1]))
+        door.doorkeeper.stayed(1, client(5))
+        door.idleSince[1] = nil
+        #expect(door.arrive(client(1)) == .enters(leaving: [2, 3]))
+    }
+
     @Test("The owner gets in when all others are in use, and what is the owner's makes no room for them")
     func owner() {
         var door = Door(room: 16, hasOwner: true)

@@ -87,6 +87,25 @@ struct CrowdedTests {
         }
     }
 
+    @Test("A stream that has just begun stays, and a crowd gets no more places because of it")
+    func youngStream() async throws {
+        try await self.run { live, port, _ in
+            let first = try RawClient(port: port)
+            first.send(.headers(1, Client.request("/test.Live/Stream")), .data(1, Client.message([1])))
+            #expect(first.frames { $0.type == 0 }.messages == [[1]])
+            var crowd: [RawClient] = []
+            for number in 0..<30 as Range<UInt8> {
+                crowd.append(try RawClient(port: port))
+                try #require(crowd.last?.call("/test.Live/Echo", [number]).messages == [[number]])
+                // By its answer the stream's connection has dealt with being asked for room.
+                first.send(.data(1, Client.message([number])))
+                #expect(first.frames { $0.type == 0 }.messages == [[number]])
+            }
+            try await poll(within: .seconds(5), "the others are closed") { live.server.connectionCount == 7 ? () : nil }
+            withExtendedLifetime(crowd) {}
+        }
+    }
+
     @Test("Where all connections are in use, who comes is told so at once, over HTTP/1 and over HTTP/2")
     func busy() async throws {
         try await self.run { _, port, tell in

@@ -65,11 +65,12 @@ struct Doorkeeper {
     ) -> Verdict {
         var leaving: [Int] = []
         let (own, share) = (self.crowds[client]?.guests.count ?? 0, self.share(of: client))
+        let places = client == .owner ? self.room : self.room - self.reserve
         if own >= share {
-            leaving = self.idle(of: client, now, idleSince)
+            leaving = self.idle(of: client, excess: own - share, now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .client(client.name, connections: own)) }
-        } else if self.clients.count >= (client == .owner ? self.room : self.room - self.reserve) {
-            leaving = self.idle(for: client, now, idleSince)
+        } else if self.clients.count >= places {
+            leaving = self.idle(for: client, excess: max(0, self.clients.count - self.room), now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .full(connections: self.clients.count)) }
         }
         for guest in leaving { self.remove(guest) }
@@ -77,7 +78,7 @@ struct Doorkeeper {
         return .enters(leaving: leaving)
     }
 
-    /// One that was to leave was in use after all.
+    /// One that was to leave was in use after all. Its place is given twice until the next one comes.
     mutating func stayed(_ id: Int, _ client: Client) { self.add(id, client) }
 
     mutating func left(_ id: Int) {
@@ -103,30 +104,35 @@ struct Doorkeeper {
     }
 
     /// Makes room among a client's own.
-    private mutating func idle(of client: Client, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
+    private mutating func idle(
+        of client: Client, excess: Int, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?
+    ) -> [Int] {
         guard let crowd = self.crowds[client], client == .owner || now >= crowd.nextSearch else { return [] }
-        let idle = Self.longestIdle(crowd.guests, idleSince)
+        let idle = Self.longestIdle(crowd.guests, excess: excess, idleSince)
         if idle.isEmpty { self.crowds[client]?.nextSearch = now + Self.pause }
         return idle
     }
 
     /// Makes room among all: the client with most connections goes first, and the owner's stay.
-    private mutating func idle(for client: Client, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
+    private mutating func idle(
+        for client: Client, excess: Int, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?
+    ) -> [Int] {
         guard client == .owner || now >= self.nextSearch else { return [] }
         let others = self.crowds.filter { $0.key != .owner }.sorted { $0.value.guests.count > $1.value.guests.count }
         for (_, crowd) in others {
-            let idle = Self.longestIdle(crowd.guests, idleSince)
+            let idle = Self.longestIdle(crowd.guests, excess: excess, idleSince)
             if !idle.isEmpty { return idle }
         }
-        if client == .owner { return self.idle(of: client, now, idleSince) }
+        if client == .owner { return self.idle(of: client, excess: excess, now, idleSince) }
         self.nextSearch = now + Self.pause
         return []
     }
 
     /// Several of many, so that not every newcomer costs a search.
-    private static func longestIdle(_ guests: Set<Int>, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
+    /// - Parameter excess: How many places are given twice; they are taken back.
+    private static func longestIdle(_ guests: Set<Int>, excess: Int, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
         let idle = guests.compactMap { guest in idleSince(guest).map { (since: $0, guest: guest) } }
-        let count = max(1, guests.count / 64)
+        let count = max(1 + excess, guests.count / 64)
         return idle.sorted { ($0.since, $0.guest) < ($1.since, $1.guest) }.prefix(count).map(\.guest)
     }
 }
