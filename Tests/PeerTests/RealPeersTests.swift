@@ -23,7 +23,7 @@ struct RealPeersTests {
         }
         #expect(seen.streams.count >= 8, "each of three members dials both streams of each other one")
         #expect(Set(seen.streams.map(\.path.description)).count >= 6)
-        #expect(seen.snapshots == 1)
+        #expect(seen.snapshots >= 1, "how often a leader sends one is up to etcd; each is checked")
         #expect(seen.frames[.entries, default: 0] > 300)
         #expect(seen.frames[.message, default: 0] > 0)
         #expect(seen.frames[.linkHeartbeat, default: 0] > 0)

@@ -67,15 +67,18 @@ final class RecordedCluster {
         guard answer.status == 200 else { throw TestSupportError("put: \(answer.body)") }
     }
 
-    /// Waits until the third member has what the first has.
+    /// Waits until the third member has all keys that were acknowledged.
     func waitUntilEqual() async throws {
-        let key = "{\"key\":\"AA==\",\"range_end\":\"AA==\",\"count_only\":true,\"serializable\":true}"
-        func count(_ member: Int) throws -> Substring? {
-            try Loopback.exchange("POST", "/v3/kv/range", body: key, port: self.members[member].clientPort)
+        func count(_ member: Int, isSerializable: Bool) throws -> Substring? {
+            let all = "{\"key\":\"AA==\",\"range_end\":\"AA==\",\"count_only\":true,\"serializable\":\(isSerializable)}"
+            return try Loopback.exchange("POST", "/v3/kv/range", body: all, port: self.members[member].clientPort)
                 .body.split(separator: "\"count\":").last
         }
-        let wanted = try count(0)
-        try await poll(within: .seconds(30), "all members are equal") { try count(2) == wanted ? () : nil }
+        // The first member may not have applied yet what another one acknowledged.
+        let wanted = try count(0, isSerializable: false)
+        try await poll(within: .seconds(30), "all members are equal") {
+            try count(2, isSerializable: true) == wanted ? () : nil
+        }
     }
 
     /// Ends all, and returns what was said.
