@@ -110,8 +110,11 @@ private final class StoredStage: Sendable {
         self.tools = try EtcdBinary.find(.v35)
         self.outside = try TemporaryDirectory()
         self.machines = try Machines(["s"])
+        // The new `/tmp` would hide a working copy below it, with the sample and the programs.
         let script = """
-            mount -t tmpfs tmpfs /tmp && tar -xzf "$0" -C /tmp && cd \(Self.place) && mkdir run &&
+            cd -P "${0%/Tests/*}" && mount -t tmpfs tmpfs /tmp &&
+            case $PWD in /tmp/*) mkdir -p "$PWD" && mount --no-canonicalize --bind . "$PWD" ;; esac &&
+            tar -xzf "$0" -C /tmp && cd \(Self.place) && mkdir run &&
             exec env NO_COLOR=1 XDG_RUNTIME_DIR=\(Self.place)/run "$1" run specs.yaml --data-dir ctl --log-format text
             """
         let shell = ["unshare", "--mount", "--propagation", "private", "sh", "-c", script]
