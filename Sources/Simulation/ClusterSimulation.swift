@@ -24,7 +24,7 @@ public struct ClusterSimulation {
         public var virtual = Duration.zero
 
         public var description: String {
-            let found = Findings.text(self.violations)
+            let found = ViolationList.text(self.violations)
             return "seed \(self.seed): a cluster with its controller, \(self.writes) writes, \(self.effects) effects of the "
                 + "controller (\(self.faults) met a fault), \(self.crashes) crashes of it, trace "
                 + "\(String(self.trace, radix: 16)): \(found)"

@@ -65,15 +65,16 @@ struct DoorkeeperTests {
         #expect(door.arrive(there) == .enters(leaving: []))
     }
 
-    @Test("Places that were given twice, since one that was to leave stayed, are taken back", arguments: [false, true])
+    @Test("When a connection stays, the next arrival closes one more", arguments: [false, true])
     func stayed(isOneClient: Bool) {
         var door = Door(room: isOneClient ? 16 : 4)
-        func client(_ number: Int) -> Doorkeeper.Client { .address(isOneClient ? "10.0.0.1" : "127.0.0.\(min(number, 2))") }
-        for number in 1...4 { #expect(door.arrive(client(6 - number)) == .enters(leaving: [])) }
-        #expect(door.arrive(client(1)) == .enters(leaving: [1]))
-        door.doorkeeper.stayed(1, client(5))
+        let crowd = Doorkeeper.Client.address(isOneClient ? "10.0.0.1" : "127.0.0.2")
+        let newcomer = isOneClient ? crowd : .address("127.0.0.1")
+        for _ in 1...4 { #expect(door.arrive(crowd) == .enters(leaving: [])) }
+        #expect(door.arrive(newcomer) == .enters(leaving: [1]))
+        door.doorkeeper.stayed(1, crowd)
         door.idleSince[1] = nil
-        #expect(door.arrive(client(1)) == .enters(leaving: [2, 3]))
+        #expect(door.arrive(newcomer) == .enters(leaving: [2, 3]))
     }
 
     @Test("The owner gets in when all others are in use, and what is the owner's makes no room for them")

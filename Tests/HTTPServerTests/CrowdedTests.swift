@@ -97,7 +97,7 @@ struct CrowdedTests {
             for number in 0..<30 as Range<UInt8> {
                 crowd.append(try RawClient(port: port))
                 try #require(crowd.last?.call("/test.Live/Echo", [number]).messages == [[number]])
-                // By its answer the stream's connection has dealt with being asked for room.
+                // The stream survives each arrival.
                 first.send(.data(1, Client.message([number])))
                 #expect(first.frames { $0.type == 0 }.messages == [[number]])
             }

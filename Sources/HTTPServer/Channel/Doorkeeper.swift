@@ -65,11 +65,10 @@ struct Doorkeeper {
     ) -> Verdict {
         var leaving: [Int] = []
         let (own, share) = (self.crowds[client]?.guests.count ?? 0, self.share(of: client))
-        let places = client == .owner ? self.room : self.room - self.reserve
         if own >= share {
             leaving = self.idle(of: client, excess: own - share, now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .client(client.name, connections: own)) }
-        } else if self.clients.count >= places {
+        } else if self.clients.count >= (client == .owner ? self.room : self.room - self.reserve) {
             leaving = self.idle(for: client, excess: max(0, self.clients.count - self.room), now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .full(connections: self.clients.count)) }
         }
@@ -78,7 +77,7 @@ struct Doorkeeper {
         return .enters(leaving: leaving)
     }
 
-    /// One that was to leave was in use after all. Its place is given twice until the next one comes.
+    /// One that was to leave was in use after all. It exceeds the limit until the next arrival makes room for it.
     mutating func stayed(_ id: Int, _ client: Client) { self.add(id, client) }
 
     mutating func left(_ id: Int) {
@@ -129,7 +128,7 @@ struct Doorkeeper {
     }
 
     /// Several of many, so that not every newcomer costs a search.
-    /// - Parameter excess: How many places are given twice; they are taken back.
+    /// - Parameter excess: How many connections exceed the limit. That many more leave.
     private static func longestIdle(_ guests: Set<Int>, excess: Int, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
         let idle = guests.compactMap { guest in idleSince(guest).map { (since: $0, guest: guest) } }
         let count = max(1 + excess, guests.count / 64)

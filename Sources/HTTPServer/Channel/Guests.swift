@@ -70,7 +70,7 @@ final class Guests: Sendable {
     private func ask(_ id: Int, _ guest: Guest, isRefused: Bool) {
         let wanted = RoomWanted {
             guard !isRefused else { return guest.channel.close(promise: nil) }
-            // Or every newcomer would ask it again until its next tick, and no idle one would go.
+            // A new stream seems idle until the next tick. Each newcomer would ask it again, and no idle connection would go.
             guest.presence.isUsed()
             self.state.withLock { state in
                 if state.guests[id] != nil { state.doorkeeper.stayed(id, guest.client) }

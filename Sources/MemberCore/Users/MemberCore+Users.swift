@@ -73,7 +73,7 @@ extension MemberCore {
             self.refusal(who) { (store, asker) throws(StoreError) in try store.authorize(.txn(txn), by: asker) }
         case .leaseTimeToLive(let ask) where ask.keys:
             self.refusal(ofTelling: self.store.leaseTimeToLive(ask, uptime: self.leaseTime).keys, to: who)
-        // No default: whoever adds a call must say who may read by it. These tell no keys.
+        // These return no keys. There is no default, so that a new call must be listed.
         case .leaseTimeToLive, .leaseLeases, .memberList, .alarm, .status, .hash, .hashKV: nil
         // These are not answered from the store.
         case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,

@@ -66,7 +66,7 @@ public struct MemberSimulation {
         public var undecided = 0
 
         public var description: String {
-            let found = Findings.text(self.violations)
+            let found = ViolationList.text(self.violations)
             return "seed \(self.seed): \(self.members) members, \(self.requests) requests (\(self.acknowledged) acknowledged), "
                 + "\(self.leaders) leaders, \(self.crashes) crashes, \(self.diskFailures) disk failures, \(self.snapshotsSent) "
                 + "snapshots sent, revision \(self.revision), trace \(String(self.trace, radix: 16)): \(found)"

@@ -1,5 +1,5 @@
-/// What a simulation prints of the promises that it saw broken.
-package enum Findings {
+/// The violations in a simulation's report, as text.
+package enum ViolationList {
     /// A broken promise stays broken at each later step. The first lines name the cause.
     private static let shown = 20
 
