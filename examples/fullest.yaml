@@ -104,9 +104,10 @@ spec:
   # Read only when the cluster is first created: begin with the data of a snapshot.
   bootstrap:
     restore:
-      # One snapshot, by path or URI (file:///, s3://); the best one of the store above for the target when left out.
+      # One snapshot, or a whole backup store with its WAL archive, by path or URI (file:///, s3://); the store above when left out.
       from: ./backups/orders/orders-20261122t230000z.snapshot
       target: {latest: true}         # or revision: 41 | time: 2026-11-22T23:04:05Z | beforeDelete: /orders/2
+      allowDamagedLog: true          # restore up to damage in the WAL archive; by default such a restore is refused
 
   paused: false                      # true: watch, and change nothing
   deletionPolicy: Retain             # Retain | SnapshotThenDelete | Delete

@@ -1279,7 +1279,7 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target."
+                        description: "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. When left out, the cluster's own backup store."
                       target:
                         type: object
                         properties:
@@ -1299,6 +1299,10 @@ spec:
                             type: string
                             description: "Everything before this key was deleted last; bytes that are not printable as \\xNN."
                         description: "The moment to bring back: one of its fields; latest when left out."
+                      allowDamagedLog:
+                        type: boolean
+                        description: Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.
+                        default: false
                     description: The snapshot whose data the cluster begins with.
                   adopt:
                     type: object
@@ -1681,6 +1685,36 @@ spec:
                             message:
                               type: string
                               description: What is wrong, or why nothing is known.
+                            replayedRevision:
+                              type: integer
+                              format: int64
+                              description: The revision that replaying the WAL archive reached.
+                            damagedSegments:
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                - path
+                                properties:
+                                  path:
+                                    type: string
+                                    description: The path or URI of the segment.
+                                  lastEntry:
+                                    type: integer
+                                    format: int64
+                                    description: The index of the last entry that can be read.
+                                  lastTime:
+                                    type: string
+                                    format: date-time
+                                    description: The last time that can be restored from the segment.
+                                  lostThrough:
+                                    type: integer
+                                    format: int64
+                                    description: The last entry known to be lost; absent if only time marks are.
+                                  message:
+                                    type: string
+                                    description: What is wrong.
+                              description: Damage in the WAL archive after the snapshot.
                         description: The last proof of each snapshot, the newest proof last.
                     description: Which snapshots were proven, and how.
                 description: Snapshots and the archive of the log.
@@ -1807,6 +1841,9 @@ spec:
                     type: integer
                     format: int64
                     description: The revision that the cluster went on from.
+                  movedAsideAs:
+                    type: string
+                    description: The unfinished restore that had moved the old data aside.
                 description: The last restore; left out where there was none.
               adoption:
                 type: object

@@ -58,7 +58,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target."
+                description: "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. When left out, the cluster's own backup store."
               target:
                 type: object
                 properties:
@@ -78,6 +78,10 @@ spec:
                     type: string
                     description: "Everything before this key was deleted last; bytes that are not printable as \\xNN."
                 description: "The moment to bring back: one of its fields; latest when left out."
+              allowDamagedLog:
+                type: boolean
+                description: Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.
+                default: false
               undo:
                 type: boolean
                 description: Bring back what the last restore moved aside; without from and target.
@@ -203,6 +207,10 @@ spec:
                     type: integer
                     format: int64
                     description: The revision that is brought back; 0 until it is known.
+                  writtenBy:
+                    type: string
+                    format: date-time
+                    description: "The recovery point: that revision was written at or before it."
                   timing:
                     type: array
                     items:

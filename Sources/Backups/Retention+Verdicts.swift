@@ -5,6 +5,8 @@ extension Retention {
     /// Why a snapshot is kept.
     public enum Reason: String, Sendable, Hashable, CaseIterable, Comparable {
         case newest, last, hourly, daily, weekly, monthly, yearly
+        /// Part of the WAL archive can be replayed onto no older snapshot; see ``BackupCatalog/verdicts(of:)``.
+        case recoveryWindow
 
         public static func < (left: Reason, right: Reason) -> Bool {
             Self.allCases.firstIndex(of: left)! < Self.allCases.firstIndex(of: right)!
@@ -112,7 +114,7 @@ extension SnapshotManifest {
 
 extension [SnapshotManifest] {
     /// By the chain, and those of one cluster by how much they hold: a clock may have been ahead while one was taken.
-    var oldestFirst: [SnapshotManifest] {
+    public var oldestFirst: [SnapshotManifest] {
         var ordered = self.sorted(by: SnapshotManifest.isOlder)
         let clusters = Dictionary(grouping: ordered.indices) { ordered[$0].labels.clusterID }
         for places in clusters.values {

@@ -87,6 +87,11 @@ enum TimeMarkText {
         return (marks, start)
     }
 
+    /// The index of the last whole mark in a part of a file, which may begin and end within a line.
+    static func lastIndex(in bytes: [UInt8]) -> UInt64? {
+        bytes.split(separator: UInt8(ascii: "\n")).reversed().lazy.compactMap(self.parse).first?.index
+    }
+
     private static func parse(_ line: ArraySlice<UInt8>) -> TimeMark? {
         let parts = line.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
         guard parts.count == 3, let index = UInt64(String(decoding: parts[0], as: UTF8.self)),

@@ -239,6 +239,8 @@ public struct RestoreSource: Sendable, Hashable {
     public var target: RestoreTarget
     /// Whether to bring back what the last restore moved aside. It stands in an ``EtcdRestore`` alone, without the others.
     public var isUndo = false
+    /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
+    public var allowsDamagedLog = false
 
     public init(from: String? = nil, target: RestoreTarget = .latest) {
         self.from = from

@@ -88,6 +88,8 @@ public struct RestoreResult: Sendable, Hashable {
     public var resolved = ""
     /// The revision that is brought back; 0 until it is known.
     public var revision: Int64 = 0
+    /// The recovery point: a time by which that revision had been written. Nil if no source records one.
+    public var writtenBy: Timestamp?
     /// When the restored revision was current, and what proves it: a sentence each.
     public var timing: [String] = []
     /// The highest revision the controller had seen before the loss; 0 when it had seen none.

@@ -6,6 +6,8 @@ public struct LastRestore: Sendable, Hashable {
     public var name: String
     /// The revision that the cluster went on from. Whatever is later was written since.
     public var startRevision: Int64
+    /// The label of the data that was moved aside, if this restore replaced an unfinished one that had moved it.
+    public var movedAsideAs: String?
 
     public init(name: String, startRevision: Int64) {
         self.name = name
@@ -19,5 +21,6 @@ extension LastRestore: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field("name", &self.name, .text, "The name of the restore; empty for spec.bootstrap.restore.")
         list.field("startRevision", &self.startRevision, .integer, "The revision that the cluster went on from.")
+        list.field("movedAsideAs", &self.movedAsideAs, .text, "The unfinished restore that had moved the old data aside.")
     }
 }

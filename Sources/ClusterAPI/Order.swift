@@ -108,6 +108,7 @@ extension EtcdRestore: Order {
         case .time(let time): words.append("--to-time \(time.rfc3339)")
         case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")
         }
+        if source.allowsDamagedLog { words.append("--allow-damaged-log") }
         return words.joined(separator: " ")
     }
 

@@ -41,12 +41,6 @@ extension EtcdCluster {
     /// The same as ``troubles(at:)`` with what does not count yet.
     public var troubles: [Trouble] {
         var troubles: [Trouble] = []
-        for blocked in self.status.blocked where blocked.isRestoreThatWaits {
-            let remedy = "Approve it, or let it expire: \(blocked.unblockedWhen)"
-            troubles.append(
-                Trouble(
-                    what: "Restore awaits approval", message: blocked.reason, remedy: remedy, urgency: 0, isGrave: true))
-        }
         // Members of a cluster that is deleted go, as they should.
         if self.metadata.deletionTimestamp == nil {
             for (index, alarm) in Alarm.all.enumerated() {
@@ -57,7 +51,7 @@ extension EtcdCluster {
                         urgency: index + 1, isGrave: index < Alarm.grave.count, begins: alarm.begins(self, condition)))
             }
         }
-        for blocked in self.status.blocked where !blocked.isRestoreThatWaits && !self.expects(blocked) {
+        for blocked in self.status.blocked where !self.expects(blocked) {
             troubles.append(
                 Trouble(
                     what: "Blocked: \(blocked.action)", message: blocked.reason,
@@ -106,13 +100,6 @@ extension BlockedAction {
         return words.contains { self.unblockedWhen.contains($0) }
     }
 
-    /// Whether a person was shown what a restore would do, and has not approved it yet.
-    fileprivate var isRestoreThatWaits: Bool {
-        self.action == "Restore" && self.reason.hasSuffix(Self.waitsForApproval)
-    }
-
-    /// How the reason of such a restore ends.
-    public static let waitsForApproval = "waits for approval"
 }
 
 /// A value of a condition that a person should act on. What is not among them is no trouble, so that a condition that is added

@@ -92,6 +92,13 @@ public struct SnapshotProof: Sendable, Hashable {
     public var restoreMilliseconds: Int64?
     /// What is wrong, or why nothing is known; empty for a good one.
     public var message: String
+    /// The revision that was reached by replaying the WAL archive onto it; nil if nothing was replayed.
+    public var replayedRevision: Int64?
+    /// Damage in the part of the WAL archive that follows it.
+    public var damagedSegments: [DamagedSegment] = []
+
+    /// Whether the snapshot or the archive after it is damaged.
+    public var foundDamage: Bool { self.result == .damaged || !self.damagedSegments.isEmpty }
 
     public init(
         snapshot: String, number: Int64, takenAt: Timestamp, revision: Int64, result: Result, time: Timestamp,
@@ -115,12 +122,31 @@ public struct SnapshotProof: Sendable, Hashable {
     /// In a few words: `restored in 2.3 s, its keys are the member's`
     public var words: String {
         let restored = self.restoreMilliseconds.map { "restored in \($0 / 1000).\($0 / 100 % 10) s" } ?? "restored"
+        let replayed = self.replayedRevision.map { "; the WAL archive was replayed up to revision \($0)" } ?? ""
         return switch self.result {
         case .checked: "its hash, pages and rows are sound"
-        case .restored: "\(restored); there was nothing to compare its keys with"
-        case .compared: "\(restored); its keys are those that the member had"
+        case .restored: "\(restored); there was nothing to compare its keys with\(replayed)"
+        case .compared: "\(restored); its keys are those that the member had\(replayed)"
         case .damaged: "damaged: \(self.message)"
         case .unknown: "not proven: \(self.message)"
         }
+    }
+}
+
+/// A segment of the WAL archive in which verification found damage.
+public struct DamagedSegment: Sendable, Hashable {
+    /// The segment's path or URI.
+    public var path: String
+    /// The index of the last entry that can be read, and the last time mark up to it.
+    public var lastEntry: Int64
+    public var lastTime: Timestamp?
+    /// The index of the last entry that is known to be lost; nil if only time marks are.
+    public var lostThrough: Int64?
+    public var message: String
+
+    public init(path: String, lastEntry: Int64, message: String) {
+        self.path = path
+        self.lastEntry = lastEntry
+        self.message = message
     }
 }

@@ -36,12 +36,12 @@ public enum Action: Sendable, Hashable {
     case removeSnapshots([SnapshotManifest])
     /// Deletes data that was moved aside.
     case clearRemoved([RemovedData])
-    /// Reads a whole snapshot and compares it with its manifest. Changes nothing.
-    case verifySnapshot(uri: String)
     /// Begins to put a snapshot to the proof, beside the turns; see ``ProofObservation``.
     case proveSnapshot(SnapshotManifest, VerificationSpec.Level, order: VerificationStatus.Order)
-    /// Finds the revision that a restore's target means, by trying it on a copy. Changes nothing.
+    /// Restores a target on a copy, to find out what it yields. Changes neither the cluster nor its backups.
     case resolveTarget(TargetQuestion)
+    /// Removes the copy that was kept for a restore.
+    case discardStagedData
     /// Writes the restored data into a member's data directory, as the only member of a new cluster.
     case restore(member: String, uri: String?, options: RestoreOptions)
     /// Makes a certificate authority for the cluster.
@@ -85,7 +85,7 @@ public enum Action: Sendable, Hashable {
         case .takeSnapshot: "TakeSnapshot"
         case .removeSnapshots: "RemoveSnapshot"
         case .clearRemoved: "ClearRemoved"
-        case .verifySnapshot: "VerifySnapshot"
+        case .discardStagedData: "DiscardStagedData"
         case .proveSnapshot: "ProveSnapshot"
         case .resolveTarget: "ResolveTarget"
         case .restore: "Restore"
@@ -134,7 +134,7 @@ public enum Action: Sendable, Hashable {
         case .takeSnapshot(let name, let labels, _): "TakeSnapshot \(name) from \(labels.member)"
         case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
         case .clearRemoved(let data): "ClearRemoved \(data.words)"
-        case .verifySnapshot(let uri): "VerifySnapshot \(uri)"
+        case .discardStagedData: self.name
         case .proveSnapshot(let manifest, _, _): "ProveSnapshot \(manifest.name)"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
         case .restore(let member, let uri, _): "Restore \(member) from \(uri ?? RestoreOptions.leftovers)"
@@ -192,7 +192,15 @@ public struct RestoreOptions: Sendable, Hashable {
     public var snapshotClusterID = ""
     /// The highest revision that was seen of the cluster before; 0 for none.
     public var lastSeen: Int64 = 0
-    /// The moment that is restored. Any but the latest needs the archive of the snapshot's cluster.
+    /// The name of the database that was built for the restore; nil if none was. The fields below build it again if it is gone.
+    public var staged: String?
+    /// The revision that the plan promised, and where its parts came from: a sentence each.
+    public var revision: Int64 = 0
+    public var sources: [String] = []
+    /// See ``TargetQuestion``.
+    public var from: String?
+    public var allowsDamagedLog = false
+    /// The point that is restored. Any but the latest needs the archive of the snapshot's cluster.
     public var target = RestoreTarget.latest
     /// Members' places that a restore moved aside, which are all that is brought back; else empty.
     public var aside: [String] = []
@@ -222,7 +230,7 @@ public enum Outcome: Sendable, Hashable {
     case done
     case movedAside(path: String?)
     case snapshot(SnapshotManifest)
-    case resolved(ResolvedTarget)
+    case resolved(TargetResolution)
 }
 
 /// An action that failed. It may have taken effect all the same: the next observation shows.
@@ -231,6 +239,8 @@ public struct ActionError: Error, Hashable, CustomStringConvertible {
     public static let tooEarly = "TooEarly"
     /// The reason when a backup store does not answer.
     public static let storeAway = "StoreUnavailable"
+    /// The reason when the sources of a restore no longer yield its data, so that trying again is of no use.
+    public static let unrestorable = "Unrestorable"
 
     public var action: String
     /// One word in CamelCase: `EngineMissing`, `NoPort`, `Unreachable`.

@@ -3,31 +3,11 @@ internal import ClusterAPI
 internal import Domain
 internal import Platform
 
-/// What an archive holds of a cluster's log, without a gap.
-struct ArchivedLog: Sendable, Hashable {
-    /// Hexadecimal.
-    var clusterID: String
-    /// The entry that it begins after.
-    var after: UInt64
-    /// The last entry of the oldest snapshot that it continues, and from when on it leads to any moment: since that entry, or
-    /// the first of all, is proven to have been there. Nil where it continues no snapshot.
-    var start: TimeMark?
-    /// Until then nothing that was committed is missing.
-    var completeUntil: Timestamp?
-    /// The same of what the bucket has of it; nil where that is nothing, and where the store is a directory.
-    var storedUntil: Timestamp?
-    /// Why it cannot be relied on.
-    var trouble: String?
-}
-
-/// Says what there is to restore a cluster from, and what of it will go. Pure, and by the rules of those who restore and
-/// remove: `TimeChoice` of a restore, `Retention` of the controller.
+/// Says what there is to restore a cluster from, and what of it will go. Pure, and from the same ``BackupCatalog`` as restores
+/// and retention.
 enum BackupAccount {
-    /// - Parameters:
-    ///   - input: What `decide` would be given now.
-    ///   - archives: Of all clusters that the snapshots are of.
-    ///   - notes: What else is to be known of them: a sentence each.
-    static func report(_ input: DecisionInput, archives: [ArchivedLog], notes: [String] = []) -> BackupReport {
+    /// - Parameter input: What `decide` would be given now.
+    static func report(_ input: DecisionInput) -> BackupReport {
         var draft = Draft(input)
         draft.measureArchive()
         var report = BackupReport(time: input.now)
@@ -37,12 +17,13 @@ enum BackupAccount {
         }
         report.others = listing.others.map(BackupRow.init)
         report.damaged = listing.damaged.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
-        self.addSnapshots(listing.snapshots, draft, to: &report)
+        let catalog = BackupCatalog(input.observed, draft.status, includesSpool: true)
+        self.addDamage(catalog, draft, to: &report)
+        self.addSnapshots(catalog, draft, to: &report)
         self.addProofs(draft, to: &report)
-        self.addTimes(listing.snapshots, archives, draft, to: &report)
-        if !listing.snapshots.isEmpty { report.newestCommand = self.command(draft.name) }
-        self.addNotes(draft, archives, to: &report)
-        report.notes += notes
+        self.addTimes(catalog, draft, to: &report)
+        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(draft.name) }
+        self.addNotes(draft, to: &report)
         guard draft.cluster.metadata.namespace == ObjectMeta(name: "").namespace else {
             // The command knows the default namespace alone.
             report.newestCommand = nil
@@ -53,22 +34,42 @@ enum BackupAccount {
         return report
     }
 
-    private static func command(_ cluster: String, from uri: String? = nil, to time: Timestamp? = nil) -> String {
-        let source = RestoreSource(from: uri, target: time.map { .time($0) } ?? .latest)
+    private static func command(_ cluster: String, to time: Timestamp? = nil) -> String {
+        let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: cluster))
         restore.spec.source = source
         return restore.planCommand
     }
 
+    /// Adds what verification found damaged, and the damage in the WAL archive of the backup store.
+    private static func addDamage(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        for snapshot in catalog.timelines.flatMap(\.damagedSnapshots) {
+            let reason = draft.status.backup.verification?[snapshot.name]?.message ?? ""
+            report.damaged.append(DamagedSnapshot(name: snapshot.name, reason: reason))
+        }
+        let gaps = self.stored(draft).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
+        report.damaged += gaps.map { DamagedSnapshot(name: "archive", reason: $0.message) }
+    }
+
+    /// The catalog without the copies that only the controller's host has.
+    private static func stored(_ draft: Draft) -> BackupCatalog {
+        var observed = draft.input.observed
+        if draft.spec.backup?.store.isInBucket == true {
+            observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
+        }
+        return BackupCatalog(observed, draft.status)
+    }
+
     // MARK: What goes when
 
-    private static func addSnapshots(_ snapshots: [SnapshotManifest], _ draft: Draft, to report: inout BackupReport) {
+    private static func addSnapshots(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        let snapshots = catalog.usableSnapshots
         guard let spec = draft.spec.backup else {
             report.snapshots = snapshots.map(BackupRow.init)
             return
         }
         let retention = spec.retention
-        let verdicts = retention.verdicts(on: snapshots)
+        let verdicts = self.stored(draft).verdicts(of: retention)
         let runs = draft.snapshotRuns
         report.nextRun = runs?.next
         var ends = [Timestamp?](repeating: nil, count: verdicts.count)
@@ -78,12 +79,16 @@ enum BackupAccount {
         }
         // One that is taken by hand counts as any other.
         let next = self.next(after: verdicts.map(\.snapshot), of: draft.status.clusterID, at: runs?.next ?? draft.now)
-        let kept = Set(retention.verdicts(on: snapshots + [next]).filter(\.isKept).map(\.snapshot.uri))
+        var later = draft.input
+        later.observed.snapshots?.snapshots.append(next)
+        let kept = Set(self.stored(Draft(later)).verdicts(of: retention).filter(\.isKept).map(\.snapshot.uri))
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
             row.keptBy = verdict.reasons.map(\.field)
             row.isRemovedNext = !kept.contains(row.uri)
             row.keptUntil = row.isRemovedNext && verdict.isKept ? runs?.next : end
+            // It stays for as long as an older snapshot does.
+            if verdict.reasons == [.recoveryWindow], !row.isRemovedNext { row.keptUntil = nil }
             return row
         }
     }
@@ -118,39 +123,21 @@ enum BackupAccount {
 
     // MARK: What can be restored
 
-    private static func addTimes(
-        _ snapshots: [SnapshotManifest], _ archives: [ArchivedLog], _ draft: Draft, to report: inout BackupReport
-    ) {
-        var single = snapshots
-        // All snapshots are in the store.
-        var stored = snapshots.map(\.labels.takenAt).max()
-        for (clusterID, archives) in Dictionary(grouping: archives, by: \.clusterID).sorted(by: { $0.key < $1.key }) {
-            // A restore goes back from the newest log, and not beyond a gap before it.
-            guard let archive = archives.max(by: { $0.after < $1.after }), archive.trouble == nil, let start = archive.start,
-                let base = snapshots.first(where: {
-                    $0.labels.clusterID == clusterID && $0.contents.raftIndex == start.index
-                })
-            else { continue }
-            // The marks of a log that is written all the time prove no moment. Whoever follows it knows.
-            let window = clusterID == draft.status.clusterID ? draft.restorableWindow : nil
-            guard let latest = window?.latest ?? archive.completeUntil else { continue }
-            let earliest = max(start.time, window?.earliest ?? start.time)
-            // Who names no snapshot is held to the window.
-            let from = window == nil ? base.uri : nil
-            let whole = (Timestamp(seconds: (earliest - .nanoseconds(1)).seconds + 1), Timestamp(seconds: latest.seconds))
-            guard whole.0 <= whole.1 else { continue }
-            let isFollowed = clusterID == draft.status.clusterID && draft.input.observed.archive?.spool != nil
-            let until = isFollowed ? draft.status.backup.recoveryWindow?.latest : archive.storedUntil
-            if let until, until >= earliest { stored = max(stored ?? until, min(Timestamp(seconds: until.seconds), whole.1)) }
+    private static func addTimes(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        let windows = catalog.timelines.flatMap(\.windows)
+        for window in windows {
+            // People type whole seconds.
+            let earliest = Timestamp(seconds: (window.lowerBound - .nanoseconds(1)).seconds + 1)
+            let latest = Timestamp(seconds: window.upperBound.seconds)
+            guard earliest <= latest else { continue }
             report.stretches.append(
-                RestorableStretch(
-                    earliest: whole.0, latest: whole.1, command: self.command(draft.name, from: from, to: whole.1)))
-            single.removeAll {
-                $0.labels.clusterID == clusterID && $0.contents.raftIndex >= start.index && $0.labels.takenAt <= whole.1
-            }
+                RestorableStretch(earliest: earliest, latest: latest, command: self.command(draft.name, to: latest)))
         }
         report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
-        let moments = single.map { RecoveryWindow(earliest: $0.labels.takenAt, latest: $0.labels.takenAt) }
+        let single = catalog.usableSnapshots.map(\.labels.takenAt).filter { time in
+            !report.stretches.contains { $0.earliest - .seconds(2) <= time && time <= $0.latest }
+        }
+        let moments = single.map { RecoveryWindow(earliest: $0, latest: $0) }
         let stretches = report.stretches.map { RecoveryWindow(earliest: $0.earliest, latest: $0.latest) }
         let all = (moments + stretches).sorted { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
         guard var window = all.first else { return }
@@ -162,15 +149,18 @@ enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        guard draft.spec.backup?.store.isInBucket == true, let stored else { return }
+        guard draft.spec.backup?.store.isInBucket == true else { return }
+        var ends = self.stored(draft).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
+        // While the bucket cannot be listed, what the status said of it last still holds.
+        ends += draft.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
+        guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
         report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
         report.unsent = draft.unsentLog
     }
 
     // MARK: What else is to be known
 
-    private static func addNotes(_ draft: Draft, _ archives: [ArchivedLog], to report: inout BackupReport) {
-        report.notes += archives.compactMap(\.trouble)
+    private static func addNotes(_ draft: Draft, to report: inout BackupReport) {
         guard let backup = draft.spec.backup else {
             report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
             return

@@ -37,7 +37,7 @@ extension ClusterReconciler {
             switch action {
             case .takeSnapshot(let name, let labels, _):
                 await self.change(EtcdSnapshot.self, name, cluster) { $0.status.message = "\(text), from \(labels.member)" }
-            case .verifySnapshot, .resolveTarget, .restore:
+            case .resolveTarget, .restore:
                 let waiting = try? await self.requests(cluster).restores.first { $0.isServed(by: action, cluster) }
                 guard let name = waiting?.metadata.name else { continue }
                 // Somebody may have withdrawn it meanwhile.
@@ -61,7 +61,7 @@ extension Action {
     /// Whether it may take so long that people want to see its progress.
     var isLong: Bool {
         switch self {
-        case .takeSnapshot, .verifySnapshot, .resolveTarget, .restore: true
+        case .takeSnapshot, .resolveTarget, .restore: true
         default: false
         }
     }
@@ -69,16 +69,11 @@ extension Action {
 
 extension EtcdRestore {
     fileprivate func isServed(by action: Action, _ cluster: EtcdCluster) -> Bool {
-        if case .restore(let restoration)? = cluster.status.operation.flatMap({ Operation($0) })?.change,
-            let name = restoration.request
-        {
-            return self.metadata.name == name
+        if case .resolveTarget(let question) = action { return self.metadata.name == question.asker }
+        guard case .restore(let restoration)? = cluster.status.operation.flatMap({ Operation($0) })?.change else {
+            return false
         }
-        switch action {
-        case .verifySnapshot(let uri): return self.spec.source.from == nil || self.spec.source.from == uri
-        case .resolveTarget(let question): return self.metadata.name == question.asker
-        default: return false
-        }
+        return self.metadata.name == restoration.request
     }
 }
 

@@ -43,6 +43,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var snapshots: SnapshotListing?
     /// The state of the log's archive; nil when the spec asks for none.
     public var archive: ArchiveObservation?
+    /// The segments of the cluster's WAL archives in the backup store.
+    public var archives = ArchiveListing()
     /// The proof of a snapshot that was begun last.
     public var proof = ProofObservation.unseen
     /// The cluster's certificate authorities, oldest first; nil when they are not known.
@@ -60,6 +62,17 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
     /// their time tells how old they are.
     public var figures: [String: MemberFigures] = [:]
+
+    public init() {}
+}
+
+/// The segments of a cluster's WAL archives, as the backup store last listed them.
+public struct ArchiveListing: Sendable, Hashable {
+    public var segments: [SegmentSummary] = []
+    /// Whether they were listed after the last change to the snapshots. Retention waits for that.
+    public var isCurrent = true
+    /// Why the last attempt to list them failed.
+    public var failure: String?
 
     public init() {}
 }
@@ -242,9 +255,9 @@ public struct ClusterMemory: Sendable, Hashable {
     public var compaction: RevisionSample?
     public var shrinkage: Shrinkage?
     public var defragmented: [String: Timestamp] = [:]
-    /// Snapshots that were read wholly and found good, by URI.
-    public var verified: [String: SnapshotManifest] = [:]
-    /// The last that was, until the status holds its time.
+    /// Whether a database was built for a restore, and has not been used or removed.
+    public var hasStagedData = false
+    /// The last snapshot that was read whole and found good, until the status holds its time.
     public var verification: Verification?
     /// Restores whose data was looked for before they expired.
     public var attended: Set<String> = []
@@ -353,13 +366,12 @@ public struct ClusterMemory: Sendable, Hashable {
         case (.takeSnapshot(_, let labels, _), .snapshot(let manifest)) where manifest.labels.takenAt == labels.takenAt:
             // Its hash and its pages were checked before it was listed. One that was there already was not looked at again.
             self.verification = Verification(uri: manifest.uri, time: now)
-        case (.verifySnapshot(let uri), .snapshot(let manifest)):
-            // Who asks may write a path where the manifest has a URI.
-            self.verified[uri] = manifest
-            self.verified[manifest.uri] = manifest
-            self.verification = Verification(uri: manifest.uri, time: now)
-        case (.resolveTarget(let question), .resolved(let resolved)):
-            self.resolved[question.asker] = TargetAnswer(key: question.key, resolved: resolved)
+        case (.resolveTarget(let question), .resolved(let resolution)):
+            self.resolved[question.asker] = TargetAnswer(key: question.key, resolution: resolution, time: now)
+            guard case .restorable(let resolved) = resolution else { break }
+            if question.stagesData { self.hasStagedData = true }
+            if let snapshot = resolved.snapshot { self.verification = Verification(uri: snapshot.uri, time: now) }
+        case (.restore, _), (.discardStagedData, _): self.hasStagedData = false
         case (.retire, .movedAside(let path?)): self.movedAside.append(path)
         default: break
         }

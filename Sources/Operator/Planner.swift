@@ -80,7 +80,8 @@ extension Action {
     /// What carrying it out may cost.
     public var risk: PlanStep.Risk {
         switch self {
-        case .provision, .addLearner, .takeSnapshot, .verifySnapshot, .resolveTarget, .disarmNoSpace, .forget, .promote: .none
+        case .provision, .addLearner, .takeSnapshot, .discardStagedData, .resolveTarget, .disarmNoSpace, .forget, .promote:
+            .none
         case .makeAuthority, .changeAuthority, .issueCertificates, .updatePeerURL, .removeAuthority, .proveSnapshot: .none
         case .start, .compact, .removeMember, .restore, .enableAuthentication, .changeRootPassword: .none
         case .enableDowngrade, .cancelDowngrade, .takeOver: .none

@@ -1,68 +1,93 @@
-internal import ClusterAPI
+public import Backups
 public import Domain
-internal import Platform
+public import Platform
 
-/// The moment that a restore asks for, and the data to reach it from.
+/// The target of a restore, and the data to reach it from.
 public struct TargetQuestion: Sendable, Hashable {
-    /// The restore that asks; empty for a cluster that is to be made.
+    /// The restore that asks; empty for a cluster that is to be created.
     public var asker: String
     public var target: RestoreTarget
-    /// The snapshots to choose among, by URI.
-    public var snapshots: [String]
-    /// The cluster that they are of, hexadecimal: its archived log is read with them.
+    /// The cluster's own snapshots, oldest first, and why those that verification found damaged cannot be used.
+    public var snapshots: [SnapshotManifest]
+    public var damagedSnapshots: [String: String] = [:]
+    /// The cluster that the restore replaces, hexadecimal; empty if there is none, or its id is not known.
     public var clusterID: String
-    /// What is left of a cluster that lost its quorum: directories of its logs; its members' data where there is no snapshot.
-    public var logs: [String]
-    /// The snapshot that was named, if one was.
+    /// Whether the target `latest` includes the WAL archive and `survivors`. Otherwise it is a snapshot alone.
+    public var includesLaterWrites = false
+    /// The data directories of the members of a cluster that lost its quorum.
+    public var survivors: [String] = []
+    /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
     public var from: String?
-    /// Members' places that a restore moved aside, which are all that is read; else empty.
+    /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
+    /// Whether the restore may end at damage in a log or at a gap in the archive.
+    public var allowsDamagedLog = false
+    /// Whether the restored data is kept for the restore. Otherwise this is a preview, which keeps nothing.
+    public var stagesData = false
 
-    public init(
-        asker: String, target: RestoreTarget, snapshots: [String], clusterID: String, logs: [String] = [], from: String? = nil
-    ) {
+    public init(asker: String, target: RestoreTarget, snapshots: [SnapshotManifest], clusterID: String, from: String? = nil) {
         self.asker = asker
         self.target = target
         self.snapshots = snapshots
         self.clusterID = clusterID
-        self.logs = logs
         self.from = from
     }
 
     /// Identifies the question, while snapshots come and go.
     public var key: String {
-        let from = self.from.map { ", from \($0)" } ?? ""
-        if !self.aside.isEmpty { return "\(self.target)\(from)" }
-        return "\(self.target) of cluster \(self.clusterID)\(self.logs.isEmpty ? "" : ", with what is left of it")\(from)"
+        let source =
+            !self.aside.isEmpty
+            ? "from the data that was moved aside" : self.from.map { "from \($0)" } ?? "of cluster \(self.clusterID)"
+        let survivors = self.survivors.isEmpty ? "" : ", with the data of its members"
+        return "\(self.target) \(source)\(survivors)\(self.stagesData ? "" : ", as a preview")"
     }
 }
 
-/// The answer to a question.
+/// The result of a ``TargetQuestion``.
 public struct TargetAnswer: Sendable, Hashable {
     /// See ``TargetQuestion/key``.
     public var key: String
-    public var resolved: ResolvedTarget
+    public var resolution: TargetResolution
+    /// When it was found.
+    public var time: Timestamp
 }
 
-/// What a target means, found by trying it on a copy.
+/// Whether a target can be restored. A refusal is a result, not a failed action: nothing is wrong with the cluster.
+public enum TargetResolution: Sendable, Hashable {
+    case restorable(ResolvedTarget)
+    /// With the cause, and a remedy where there is one.
+    case refused(String)
+}
+
+/// What a restore to a target yields, found by doing it on a copy.
 public struct ResolvedTarget: Sendable, Hashable {
     public var revision: Int64
-    /// The URI of the snapshot to begin with; nil where the log alone has everything.
-    public var snapshot: String?
-    /// One sentence.
-    public var words: String
-    /// When the revision was current, and what proves it: a sentence each.
-    public var timing: [String]
+    /// A time by which that revision had been written; nil if no source records one.
+    public var writtenBy: Timestamp?
+    /// The highest revision that the sources hold or imply. The new cluster continues above it.
+    public var highestRevision: Int64 = 0
+    /// The snapshot that it begins with; nil where logs and members' data have everything.
+    public var snapshot: SnapshotManifest?
+    /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.
+    public var clusterID = ""
+    /// What the target means: one sentence.
+    public var meaning: String
+    /// When the revision was current, and what shows that: a sentence each.
+    public var timing: [String] = []
     /// Which source has which part, and what is left out: a sentence each.
-    public var sources: [String]
-    /// Whether authentication is enabled in what is brought back.
+    public var sources: [String] = []
+    /// Backups that are damaged or not used, though the target does not exclude them: a sentence each.
+    public var omitted: [String] = []
+    /// Whether authentication is enabled in the restored data.
     public var isAuthEnabled = false
+    /// The size of the restored database, in bytes.
+    public var sizeBytes: Int64 = 0
+    /// The name under which the restored database is kept; nil for a preview.
+    public var staged: String?
 
-    public init(revision: Int64, snapshot: String?, words: String, timing: [String] = [], sources: [String] = []) {
+    public init(revision: Int64, snapshot: SnapshotManifest?, meaning: String) {
         self.revision = revision
         self.snapshot = snapshot
-        self.words = words
-        self.timing = timing
-        self.sources = sources
+        self.meaning = meaning
     }
 }

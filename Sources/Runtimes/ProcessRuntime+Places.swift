@@ -38,6 +38,17 @@ extension ProcessRuntime {
             _ = try self.moveAside(directory, name: "\(member)-unknown", of: cluster)
         }
         try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.path) }
+        if let registry = self.registry, let former = try self.adoptedPredecessor(of: member, in: cluster) {
+            var record = MemberRecord(
+                name: member, host: former.host, clientPort: former.clientPort, peerPort: former.peerPort,
+                created: self.clock.now().description, owner: cluster.owner)
+            record.security = security
+            record.taken = former.taken
+            record.taken?.dataDirectory = directory.data
+            try directory.write(record, on: self.disk)
+            try registry.renew(record, of: directory)
+            return record
+        }
         let ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
         let doors = self.settings.doors
         var record = MemberRecord(
@@ -47,6 +58,17 @@ extension ProcessRuntime {
         record.security = security
         try directory.write(record, on: self.disk)
         return record
+    }
+
+    /// A member that was adopted in place and moved aside by the last restore, and whose addresses no member has now. Its
+    /// clients know those addresses, so the restored cluster must have them.
+    private func adoptedPredecessor(of member: String, in cluster: ClusterPlace) throws(RuntimeError) -> MemberRecord? {
+        guard let label = cluster.restoreLabel else { return nil }
+        let present = try self.allPlaces(of: cluster).compactMap { try? $0.directory.record(on: self.disk) }
+        let former = try self.listRemoved(of: cluster).data.filter { $0.label == label }
+            .compactMap { try? MemberDirectory(path: $0.path).record(on: self.disk) }
+            .filter { old in old.taken != nil && !present.contains { ($0.host, $0.clientPort) == (old.host, old.clientPort) } }
+        return former.first { $0.name == member } ?? former.first
     }
 
     public func secure(

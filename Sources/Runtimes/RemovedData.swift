@@ -48,7 +48,7 @@ extension ProcessRuntime {
         try? self.listRemoved(of: cluster)
     }
 
-    private func listRemoved(of cluster: ClusterPlace) throws(RuntimeError) -> RemovedListing {
+    func listRemoved(of cluster: ClusterPlace) throws(RuntimeError) -> RemovedListing {
         let removed = try cluster.removedDirectory()
         let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed).sorted()

@@ -177,6 +177,9 @@ public struct ClusterPlace: Sendable, Hashable, Codable {
     public var term: Int64?
     /// Whether to look who is connected to members, which takes a look at all connections of a machine.
     public var wantsClients: Bool?
+    /// When a member is provisioned: the label of the data that the last restore moved aside. A new member takes the addresses
+    /// and flags of one of those members that had been adopted in place.
+    public var restoreLabel: String?
     /// Absolute; one directory below it for each member.
     public var dataDirectory: String
     /// The address members listen on and advertise.

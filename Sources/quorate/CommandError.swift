@@ -13,6 +13,8 @@ struct CommandError: Error, Hashable, CustomStringConvertible {
     var status: CommandStatus
     /// What happened, and where it helps, what to do; may have several lines.
     var message: String
+    /// Whether the command showed what it would do, as asked. That is no error, though scripts see the status of a refusal.
+    private(set) var isPreview = false
 
     init(_ status: CommandStatus, _ message: String) {
         self.status = status
@@ -20,6 +22,13 @@ struct CommandError: Error, Hashable, CustomStringConvertible {
     }
 
     var description: String { self.message }
+
+    /// Ends a preview, and says how to carry it out.
+    static func preview(_ message: String) -> CommandError {
+        var ending = CommandError(.unsafe, message)
+        ending.isPreview = true
+        return ending
+    }
 
     /// Ends with a status and nothing more to say.
     static func quietly(_ status: CommandStatus) -> CommandError {

@@ -39,7 +39,7 @@ struct Quorate: AsyncParsableCommand {
             CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self]),
             CommandGroup(
                 name: "Files of etcd, without a controller",
-                subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self]),
+                subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self, Rehearse.self]),
             CommandGroup(name: "About", subcommands: [VersionCommand.self, Completions.self]),
         ])
 }
@@ -85,7 +85,7 @@ enum Entry {
     static func ending(of error: any Error, in arguments: [String] = []) -> (status: CommandStatus, text: String) {
         switch error {
         case let error as CommandError:
-            return (error.status, error.message.isEmpty ? "" : "error: \(error.message)\n")
+            return (error.status, error.message.isEmpty ? "" : "\(error.isPreview ? "" : "error: ")\(error.message)\n")
         case let error as RefusedRequest:
             return (error.commandError.status, "error: \(error.message)\n")
         case is CancellationError:

@@ -220,7 +220,9 @@ struct Maker {
             bootstrap.adopt = make.maybe { $0.adoption(isInPods: isInPods) }
             guard bootstrap.adopt == nil else { return bootstrap }
             bootstrap.restore = make.maybe { make in
-                RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
+                var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
+                source.allowsDamagedLog = make.pick([true, false])
+                return source
             }
             return bootstrap
         }
@@ -270,10 +272,17 @@ struct Maker {
         status.runs = self.int()
         status.underWay = self.maybe { VerificationStatus.Order(snapshot: $0.text(), since: $0.time()) }
         status.proofs = self.list { make in
-            SnapshotProof(
+            var proof = SnapshotProof(
                 snapshot: make.text(), number: make.int(), takenAt: make.time(), revision: make.int(),
                 result: make.pick(SnapshotProof.Result.allCases), time: make.time(),
                 restoreMilliseconds: make.maybe { $0.int() }, message: make.text())
+            proof.replayedRevision = make.maybe { $0.int() }
+            proof.damagedSegments = make.list { make in
+                var segment = DamagedSegment(path: make.text(), lastEntry: make.int(), message: make.text())
+                (segment.lastTime, segment.lostThrough) = (make.maybe { $0.time() }, make.maybe { $0.int() })
+                return segment
+            }
+            return proof
         }
         return status
     }
@@ -326,6 +335,7 @@ struct Maker {
             return operation
         }
         status.lastRestore = self.maybe { LastRestore(name: $0.text(), startRevision: $0.int()) }
+        status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
             adoption.members = make.list { make in
@@ -374,6 +384,7 @@ struct Maker {
         restore.spec.source.from = self.maybe { $0.pick(["file:///a/b", "./x"]) }
         restore.spec.source.target = self.target()
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
+        restore.spec.source.allowsDamagedLog = self.pick([true, false])
         restore.spec.approved = self.pick([true, false])
         restore.spec.expires = self.maybe { $0.time() }
         restore.status.reason = self.pick(["", "Outdated"])
@@ -393,6 +404,7 @@ struct Maker {
             (report.sources, report.startRevision) = (make.list { $0.text() }, make.int())
             (report.target, report.resolved) = (make.target(), make.text())
             (report.revision, report.timing) = (make.int(), make.list { $0.text() })
+            report.writtenBy = make.maybe { $0.time() }
             return report
         }
         return restore

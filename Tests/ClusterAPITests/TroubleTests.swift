@@ -76,18 +76,18 @@ struct TroubleTests {
             ("Quorate", .false, "QuorumLost"), ("ClusterIDMismatch", .true, "AnotherCluster"),
         ])
         cluster.status.blocked = [
-            Self.blocked("Retention", "3 snapshots have no mark", until: "they are moved away"),
-            Self.blocked("Restore", "orders-1 waits for approval", until: "quorate restore orders --approve orders-1"),
+            Self.blocked("Retention", "3 snapshots have no mark", until: "they are moved away")
+
         ]
         let troubles = cluster.troubles(at: Self.now)
         #expect(
             troubles.map(\.what) == [
-                "Restore awaits approval", "Members of another cluster", "No quorum", "Backups fail", "Spec file refused",
+                "Members of another cluster", "No quorum", "Backups fail", "Spec file refused",
                 "Blocked: Retention",
             ])
-        #expect(troubles.map(\.isGrave) == [true, true, true, false, false, false])
+        #expect(troubles.map(\.isGrave) == [true, true, false, false, false])
         #expect(troubles.map(\.urgency) == troubles.map(\.urgency).sorted())
-        #expect(troubles[0].remedy.hasSuffix(": quorate restore orders --approve orders-1"))
+
     }
 
     @Test("A member that was down for 15 seconds is a trouble, and none before: the controller starts it again")

@@ -3,6 +3,7 @@ internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
 internal import Glibc
+internal import Platform
 internal import TestSupport
 internal import Testing
 internal import YAML
@@ -74,6 +75,41 @@ extension EndToEnd {
             }
         }
 
+        @Test(
+            "A store is verified and rehearsed without a change, and a restore from it has the archived writes",
+            .timeLimit(.minutes(3)))
+        func wholeStore() async throws {
+            try await Stage.play(.native) { stage in
+                var spec = stage.spec(replicas: 1)
+                spec.archive = "1s"
+                try stage.write(spec)
+                let cluster = try await stage.awaits("it has a snapshot") {
+                    $0.isSettled(1) && $0.status.backup.lastSnapshot != nil
+                }
+                await Writer(stage.connector, cluster.endpoints).write(0..<30)
+                let revision = try await Self.awaitsComplete(stage, cluster).status.revision
+                let store = "\(stage.path)/backups/orders"
+                let files = try RealDisk().list(store)
+
+                let verified = try await stage.quorate("verify", store)
+                #expect(
+                    verified.exitCode == 0 && verified.text.contains("revision \(revision), written at"), "\(verified.text)")
+                let rehearsed = try await stage.quorate("rehearse", store, timeout: .seconds(90))
+                #expect(rehearsed.exitCode == 0, "\(rehearsed.text)")
+                for words in ["revision \(revision), written at", "it serves 30 keys", "Recovery time"] {
+                    #expect(rehearsed.text.contains(words), "\(words): \(rehearsed.text)")
+                }
+                #expect(try RealDisk().list(store) == files)
+
+                let snapshot = try #require(cluster.status.backup.lastSnapshot?.uri)
+                let alone = try await stage.quorate("restore", "orders", "--from", snapshot, timeout: .seconds(60))
+                #expect(alone.text.contains("The WAL archive has later entries"), "\(alone.text)")
+                let done = try await stage.quorate("restore", "orders", "--from", store, "--approve", timeout: .seconds(90))
+                #expect(done.text.contains("Restored up to revision \(revision), "), "\(done.text)")
+                try await LifeTests.expectKeys(0..<30, stage, try await stage.awaitsSettled(1))
+            }
+        }
+
         /// A key is deleted by mistake, and the live cluster goes back to just before: with all that was written until then.
         private static func undoDeletion(_ stage: Stage, _ cluster: EtcdCluster) async throws {
             let connection = stage.connector.connect(to: cluster.endpoints, timeout: .seconds(5))
@@ -89,10 +125,10 @@ extension EndToEnd {
             try await Self.awaitsComplete(stage, cluster)
 
             let asked = try await stage.quorate("restore", "orders", "--before-delete", "precious", timeout: .seconds(60))
-            #expect(asked.exitCode == 3, "\(asked.text)")
+            #expect(asked.exitCode == 3 && !asked.text.contains("error:"), "\(asked.text)")
             for words in [
                 "before the last deletion of precious", "precious was deleted last by revision \(last + 1)",
-                "What may be lost: revisions \(last + 1) to \(seen).",
+                "Any later writes will be lost, including revisions \(last + 1) to \(seen).",
             ] {
                 #expect(asked.text.contains(words), "\(words): \(asked.text)")
             }
@@ -100,7 +136,7 @@ extension EndToEnd {
             let done = try await stage.quorate(
                 "restore", "orders", "--before-delete", "precious", "--approve", timeout: .seconds(90))
             #expect(done.exitCode == 0, "\(done.text)")
-            #expect(done.text.contains("revision \(last) is brought back"), "\(done.text)")
+            #expect(done.text.contains("Restored up to revision \(last), written at or before "), "\(done.text)")
 
             let restored = try await stage.awaitsSettled(3)
             #expect(restored.status.clusterID != cluster.status.clusterID)

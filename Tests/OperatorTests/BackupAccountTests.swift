@@ -3,7 +3,7 @@ import ClusterAPI
 import Domain
 import Platform
 import Recovery
-import Runtimes
+
 import Testing
 
 @testable import Operator
@@ -32,7 +32,7 @@ struct BackupAccountTests {
         var said: [String: Timestamp] = [:]
         var removed = 0
         while play.now < end {
-            let report = BackupAccount.report(play.input, archives: [])
+            let report = BackupAccount.report(play.input)
             let there = play.model.snapshots.map(\.uri)
             #expect(report.snapshots.map(\.uri) == there, "\(play.now)")
             let run = try #require(report.nextRun)
@@ -64,15 +64,15 @@ struct BackupAccountTests {
         }
         #expect(play.run { $0.model.snapshots.count == 2 && $0.requests.snapshots.isEmpty })
         play.cluster.spec.backup?.suspend = true
-        let resting = BackupAccount.report(play.input, archives: [])
+        let resting = BackupAccount.report(play.input)
         #expect(resting.nextRun == nil && resting.snapshots.map(\.keptUntil) == [nil, nil])
         // One that is taken by hand removes the oldest all the same.
         #expect(resting.snapshots.map(\.isRemovedNext) == [true, false])
         #expect(resting.snapshots.map(\.keptBy) == [["keepLast"], ["newest", "keepLast"]])
         play.cluster.spec.backup?.retention.keepLast = 1
-        #expect(BackupAccount.report(play.input, archives: []).snapshots.map(\.keptBy) == [[], ["newest", "keepLast"]])
+        #expect(BackupAccount.report(play.input).snapshots.map(\.keptBy) == [[], ["newest", "keepLast"]])
         play.cluster.spec.backup = nil
-        let free = BackupAccount.report(play.input, archives: [])
+        let free = BackupAccount.report(play.input)
         #expect(free.snapshots.allSatisfy { !$0.isRemovedNext && $0.keptBy.isEmpty })
         #expect(free.newestCommand == "quorate restore orders")
     }
@@ -111,27 +111,30 @@ struct BackupAccountTests {
                 previous: "", number: number)
         }
 
-        var completeUntil: Timestamp? { TimeMark.completeUntil(self.marks, after: self.after) }
-
-        func archive(of clusterID: String) -> ArchivedLog {
-            let index = self.snapshots.map(\.contents.raftIndex).first { $0 >= self.after }
-            let proof = index.flatMap { index in self.marks.first { $0.index >= (self.after == 0 ? 1 : index) } }
-            return ArchivedLog(
-                clusterID: clusterID, after: self.after,
-                start: proof.flatMap { proof in index.map { TimeMark(index: $0, time: proof.time) } },
-                completeUntil: self.completeUntil)
+        func segments(of clusterID: String) -> [SegmentSummary] {
+            guard let first = self.marks.first, let last = self.marks.last else { return [] }
+            var segment = SegmentSummary(
+                directory: "/a", name: "0.wal", clusterID: clusterID, after: self.after, last: last.index)
+            segment.times = first.time...last.time
+            for index in self.snapshots.map(\.contents.raftIndex) where index > self.after {
+                segment.seenAt[index] = self.marks.first { $0.index >= index }?.time
+            }
+            return [segment]
         }
 
         /// What a restore to a time would find, by the functions that choose for it.
         func isReachable(_ time: Timestamp) -> Bool {
-            guard let until = self.completeUntil, time <= until, let last = self.marks.last else { return false }
+            guard let last = self.marks.last, time <= last.time else { return false }
+            // A snapshot from just before the archive's first entry is known to be there from when it was taken.
+            let before = self.snapshots.first { $0.contents.raftIndex == self.after }
+            if let before, before.labels.takenAt <= time { return true }
             let bounds = self.marks.map { TimeChoice.Bound(index: $0.index, time: $0.time, evidence: "", isRepeatable: true) }
             guard let choice = TimeChoice.choose(bounds, at: time) else { return false }
             let databases = self.snapshots.map(\.contents).map {
                 BaseChoice.Candidate(index: $0.raftIndex, term: 1, revision: $0.revision, compactRevision: 0)
             }
             let base = BaseChoice.choose(databases, entries: (self.after + 1)...last.index, goal: .index(choice.index))
-            if case .replay = base { return self.snapshots.contains { $0.contents.raftIndex >= self.after } }
+            if case .replay = base { return true }
             return false
         }
     }
@@ -152,29 +155,18 @@ struct BackupAccountTests {
         play.now = play.now + .seconds(800)
         var input = play.input
         input.observed.snapshots = SnapshotListing(snapshots: former.snapshots + current.snapshots, damaged: [:])
-        if let last = current.marks.last {
-            var archive = ArchiveObservation(
-                base: LogPosition(index: current.after, term: 1), position: LogPosition(index: last.index, term: 1),
-                clusterID: clusterID, openedAt: play.now - .seconds(400))
-            archive.completeUntil = current.completeUntil
-            if Bool.random(using: &random) { archive.proof = current.archive(of: clusterID).start }
-            input.observed.archive = archive
-        }
-        let archives = [former.archive(of: "f0"), current.archive(of: clusterID)]
-        let report = BackupAccount.report(input, archives: archives)
-
+        input.observed.archives.segments = former.segments(of: "f0") + current.segments(of: clusterID)
+        let report = BackupAccount.report(input)
         let all = former.snapshots + current.snapshots
         guard !all.isEmpty else {
             #expect(report.window == nil && report.stretches.isEmpty, "seed \(seed)")
             return
         }
         let window = try #require(report.window)
-        // The controller refuses what is before, unless a snapshot is named.
-        let earliest = decide(input).status.backup.recoveryWindow?.earliest ?? play.now
         for second in (play.now.seconds - 810)...play.now.seconds {
             let time = Timestamp(seconds: second)
             let isTold = report.stretches.contains { $0.earliest <= time && time <= $0.latest }
-            let isReachable = former.isReachable(time) || time >= earliest && current.isReachable(time)
+            let isReachable = former.isReachable(time) || current.isReachable(time)
             #expect(isTold == isReachable, "seed \(seed): \(time)")
             let isInGap = report.gaps.contains { $0.earliest < time && time < $0.latest }
             let isInside = window.earliest <= time && time <= window.latest
@@ -184,10 +176,7 @@ struct BackupAccountTests {
             }
         }
         for stretch in report.stretches {
-            // What the controller follows needs no snapshot by name.
-            let isFormer = stretch.latest < play.now - .seconds(400)
-            #expect(stretch.command.contains(" --from file:///f0/") == isFormer, "seed \(seed): \(stretch)")
-            #expect(stretch.command.hasSuffix(" --to-time \(stretch.latest.rfc3339)"), "seed \(seed): \(stretch)")
+            #expect(stretch.command == "quorate restore orders --to-time \(stretch.latest.rfc3339)", "seed \(seed): \(stretch)")
         }
     }
 
@@ -203,10 +192,6 @@ struct BackupAccountTests {
         let (id, now) = (try #require(play.status.clusterID), input.now)
         let snapshot = try #require(input.observed.snapshots?.snapshots.last)
         let first = snapshot.contents.raftIndex
-        let archives = [
-            ArchivedLog(
-                clusterID: id, after: 0, start: TimeMark(index: first, time: snapshot.labels.takenAt), completeUntil: now)
-        ]
         var archive = ArchiveObservation(
             base: LogPosition(index: 0, term: 1), position: LogPosition(index: first + 5, term: 1), clusterID: id,
             openedAt: now - .seconds(600))
@@ -214,10 +199,10 @@ struct BackupAccountTests {
         archive.lacksSince = now - .seconds(30)
         archive.spool = SpooledLog(clusterID: id, position: LogPosition(index: first + 12, term: 1), completeUntil: now)
         input.observed.archive = archive
-        #expect(BackupAccount.report(input, archives: archives).stored == nil, "a directory is one place")
+        #expect(BackupAccount.report(input).stored == nil, "a directory is one place")
 
         input.cluster.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
-        let behind = BackupAccount.report(input, archives: archives)
+        let behind = BackupAccount.report(input)
         #expect(behind.window?.latest.seconds == now.seconds)
         #expect(behind.stored?.earliest == behind.window?.earliest && behind.stored?.latest.seconds == now.seconds - 40)
         #expect(behind.unsent == UnsentLog(revisions: 7, seconds: 30))
@@ -225,7 +210,7 @@ struct BackupAccountTests {
         archive.position.index = first + 12
         (archive.completeUntil, archive.lacksSince) = (now, nil)
         input.observed.archive = archive
-        let whole = BackupAccount.report(input, archives: archives)
+        let whole = BackupAccount.report(input)
         #expect(whole.unsent == nil && whole.stored == whole.window)
 
         // The bucket was not reached since the controller began: what was told of it before still holds.
@@ -233,90 +218,9 @@ struct BackupAccountTests {
         input.observed.archive = archive
         input.cluster.status.backup.recoveryWindow = RecoveryWindow(
             earliest: snapshot.labels.takenAt, latest: now - .seconds(90))
-        let unknown = BackupAccount.report(input, archives: archives)
+        let unknown = BackupAccount.report(input)
         #expect(unknown.unsent == UnsentLog(revisions: nil, seconds: 90))
         #expect(unknown.stored?.latest.seconds == now.seconds - 90 && unknown.window?.latest.seconds == now.seconds)
     }
 
-    @Test("An archive is read by its catalog; a damaged one promises nothing")
-    func catalogs() throws {
-        let disk = SimulatedDisk(seed: 1)
-        let (root, start) = ("/backups/archive", Timestamp(seconds: 1_800_000_000))
-        func put(_ path: String) throws {
-            let file = try disk.open(path, .create)
-            try file.write([1, 2, 3], at: 0)
-            try file.close()
-        }
-        try disk.makeDirectory("\(root)/abc-0000000000000005")
-        try disk.makeDirectory("\(root)/def-0000000000000000")
-        let directory = ArchiveDirectory("\(root)/abc-0000000000000005", disk: disk)
-        let (first, second) = ("0000000000000000-0000000000000006.wal", "0000000000000001-0000000000000009.wal")
-        try put("\(directory.path)/\(first)")
-        try directory.marker(of: first).add(TimeMark(index: 8, time: start))
-        _ = try directory.close(
-            first, cluster: "c", clusterID: "abc", after: LogPosition(index: 5, term: 1), last: LogPosition(index: 8, term: 1),
-            openedAt: start, closedAt: start)
-        try put("\(directory.path)/\(second)")
-        let marker = try directory.marker(of: second)
-        for (index, seconds) in [(8, 5), (10, 7), (10, 12), (11, 14)] as [(UInt64, Int64)] {
-            try marker.add(TimeMark(index: index, time: start + .seconds(seconds)))
-        }
-        let snapshots = [4, 9].map { index in
-            SnapshotManifest(
-                name: "s", uri: "", labels: SnapshotLabels(cluster: "", clusterID: "abc", member: "", takenAt: start),
-                sizeBytes: 0, sha256: "",
-                contents: SnapshotContents(
-                    revision: 1, compactRevision: 0, raftIndex: index, raftTerm: 1, keys: 0, rows: 0, members: []),
-                previous: "")
-        }
-        let mark = TimeMark(index: 9, time: start + .seconds(7))
-        #expect(
-            try ArchivedLog.list(root, for: snapshots, disk)
-                == [ArchivedLog(clusterID: "abc", after: 5, start: mark, completeUntil: start + .seconds(12))])
-        #expect(try ArchivedLog.list("/nowhere", for: snapshots, disk).isEmpty)
-        try self.checkBucket(root, start, snapshots, disk)
-        try disk.remove("\(directory.path)/\(first)")
-        let damaged = try ArchivedLog.list(root, for: snapshots, disk)
-        #expect(damaged.count == 1 && damaged[0].start == nil && damaged[0].trouble?.contains("is missing") == true)
-    }
-
-    /// The same archive in a bucket, which is behind: what is known of both counts, and either will do.
-    private func checkBucket(
-        _ root: String, _ start: Timestamp, _ snapshots: [SnapshotManifest], _ disk: SimulatedDisk
-    ) throws {
-        var places = Places(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec()), base: "/srv")
-        places.backups = .s3(S3Place(bucket: "etcd", prefix: "orders"))
-        let (bucket, name) = (OneBucket(), "abc-0000000000000005")
-        let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
-        func find() throws -> (archives: [ArchivedLog], notes: [String]) {
-            try ArchivedLog.list(places, for: snapshots, everywhere)
-        }
-        try disk.makeDirectory("\(places.spool)/\(name)")
-        for file in try disk.list("\(root)/\(name)") {
-            var bytes = try disk.contents(of: "\(root)/\(name)/\(file)")
-            try disk.replace("\(places.spool)/\(name)/\(file)", with: bytes)
-            // The last two of four marks have not arrived.
-            if file == "0000000000000001-0000000000000009.wal.times" {
-                let lines = bytes.split(separator: UInt8(ascii: "\n"))
-                bytes = lines.prefix(2).flatMap { $0 + [UInt8(ascii: "\n")] }
-            }
-            _ = try bucket.memory.put("archive/\(name)/\(file)", bytes, if: .absent)
-        }
-        let mark = TimeMark(index: 9, time: start + .seconds(7))
-        func archive(until seconds: Int64, stored: Int64?) -> ArchivedLog {
-            ArchivedLog(
-                clusterID: "abc", after: 5, start: mark, completeUntil: start + .seconds(seconds),
-                storedUntil: stored.map { start + .seconds($0) })
-        }
-        let both = try find()
-        #expect(both.archives == [archive(until: 12, stored: 5)] && both.notes.isEmpty, "\(both.notes)")
-        bucket.isAway(true)
-        let here = try find()
-        #expect(here.archives == [archive(until: 12, stored: nil)] && here.notes.count == 1, "\(here.notes)")
-        bucket.isAway(false)
-        try disk.remove("\(places.spool)/\(name)/0000000000000000-0000000000000006.wal")
-        let there = try find()
-        #expect(there.archives == [archive(until: 5, stored: 5)], "\(there.archives)")
-        #expect(there.notes.count == 1 && there.notes[0].contains("is missing"), "\(there.notes)")
-    }
 }

@@ -2,6 +2,7 @@ import Backups
 import CSQLite
 import ClusterAPI
 import Digests
+import Domain
 import EmbeddedStore
 import EtcdAPI
 import EtcdWire
@@ -36,13 +37,12 @@ struct BucketHandsTests {
         let left = try machine.bucket.files.list("").map(\.name)
         #expect(!left.contains { $0.contains("orders-a") || $0.contains("orders-b") || $0.contains("orders-d") }, "\(left)")
 
-        guard case .snapshot(let verified) = try await machine.perform(.verifySnapshot(uri: taken[2].uri)) else {
-            throw ActionError(action: "VerifySnapshot", reason: "Test", message: "it tells no snapshot")
-        }
-        #expect(verified.name == "orders-c" && verified.sha256 == taken[2].sha256)
-        _ = try await machine.perform(.provision(members: ["orders-1"], hosts: [:], security: nil))
-        let options = RestoreOptions(token: "t", sha256: taken[2].sha256)
-        _ = try await machine.perform(.restore(member: "orders-1", uri: taken[2].uri, options: options))
+        let built = try await machine.build(from: taken[2].uri)
+        #expect(built.snapshot == taken[2] && built.writtenBy == taken[2].labels.takenAt)
+        // The data was built in full, so the restore no longer needs the bucket.
+        machine.bucket.files.fail { _, _ in .refusal(.unavailable) }
+        try await machine.restore(built)
+        #expect(try RealDisk().stat("\(machine.directory)/data/orders/.restore") == nil)
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
         #expect(try RealDisk().stat("\(machine.directory)/backups") == nil, "nothing of it is kept here")
@@ -54,13 +54,11 @@ struct BucketHandsTests {
         defer { try? RealDisk().removeTree(machine.directory) }
         let path = "\(machine.directory)/state.db"
         try Self.writeTable(path)
-        guard case .snapshot(let manifest) = try await machine.perform(.verifySnapshot(uri: path)) else {
-            throw ActionError(action: "VerifySnapshot", reason: "Test", message: "it tells no snapshot")
-        }
-        #expect(manifest.contents.revision == 3 && manifest.name == "state.db" && manifest.labels.clusterID.isEmpty)
-        _ = try await machine.perform(.provision(members: ["orders-1"], hosts: [:], security: nil))
-        let options = RestoreOptions(token: "t", sha256: manifest.sha256)
-        _ = try await machine.perform(.restore(member: "orders-1", uri: path, options: options))
+        var built = try await machine.build(from: path)
+        #expect(built.revision == 3 && built.snapshot?.name == "state.db" && built.snapshot?.labels.clusterID == "")
+        // What is gone when the restore needs it is built again.
+        built.staged = nil
+        try await machine.restore(built)
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 2)
     }
@@ -128,6 +126,24 @@ private struct Machine {
 
     @discardableResult
     func perform(_ action: Action) async throws -> Outcome { try await self.hands.perform(action, on: self.cluster) }
+
+    /// Builds the data of a restore, as the controller does before it stops any member.
+    func build(from source: String) async throws -> ResolvedTarget {
+        var question = TargetQuestion(asker: "r", target: .latest, snapshots: [], clusterID: "", from: source)
+        question.stagesData = true
+        let outcome = try await self.perform(.resolveTarget(question))
+        guard case .resolved(.restorable(let resolved)) = outcome else {
+            throw ActionError(action: "ResolveTarget", reason: "Test", message: "\(outcome)")
+        }
+        return resolved
+    }
+
+    func restore(_ built: ResolvedTarget) async throws {
+        try await self.perform(.provision(members: ["orders-1"], hosts: [:], security: nil))
+        var options = RestoreOptions(token: "t", sha256: built.snapshot?.sha256)
+        (options.staged, options.revision) = (built.staged, built.revision)
+        try await self.perform(.restore(member: "orders-1", uri: built.snapshot?.uri, options: options))
+    }
 
     func takeSnapshot(_ name: String) async throws -> SnapshotManifest {
         let labels = SnapshotLabels(

@@ -2,6 +2,7 @@ import Backups
 import ClusterAPI
 import Domain
 import Platform
+import Recovery
 import Synchronization
 import Testing
 
@@ -66,23 +67,12 @@ struct BucketTests {
         #expect(!first.isWhere(Self.places("first", Self.bucket("a"))))
     }
 
-    @Test("A restore takes the archives beside the snapshot and those on this machine, each once")
-    func archives() throws {
-        let disk = SimulatedDisk(seed: 1)
-        let (local, copy) = ("/srv/backups/orders/archive", "/mnt/copy/archive")
-        let (first, second) = ("abc-0000000000000000", "abc-0000000000000009")
-        for path in ["\(local)/\(first)", "\(local)/\(second)", "\(local)/def-0000000000000000", "\(copy)/\(first)"] {
-            try disk.makeDirectory(path)
-        }
-        func found(beside snapshot: String?, of id: String = "abc") throws -> [String] {
-            try ReadableArchives(of: id, Self.places("orders", nil), beside: snapshot, disk).paths
-        }
-        let own = ["\(local)/\(first)", "\(local)/\(second)"]
-        #expect(try found(beside: nil) == own)
-        #expect(try found(beside: "/srv/backups/orders/a.snapshot") == own)
-        #expect(try found(beside: "/mnt/copy/a.snapshot") == ["\(copy)/\(first)"] + own)
-        #expect(try found(beside: "/mnt/other/a.snapshot") == own)
-        #expect(try found(beside: "/mnt/copy/a.snapshot", of: "") == [])
+    @Test("A restore reads the archives of its own clusters, in the store and on this host, each once")
+    func archives() {
+        let local = Self.places("orders", nil).backupSource([], current: "abc")
+        #expect(local.archiveRoots == ["/srv/backups/orders/archive"] && local.clusterIDs == ["abc"])
+        let remote = Self.places("orders", Self.bucket("a")).backupSource([], current: "")
+        #expect(remote.archiveRoots.map { $0.hasPrefix("s3://") } == [true, false] && remote.clusterIDs == [])
     }
 
     // MARK: Looking at it

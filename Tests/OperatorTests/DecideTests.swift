@@ -238,9 +238,7 @@ struct DecideTests {
             ]
             #expect(play.run { $0.requests.snapshots.isEmpty })
         }
-        let newest = play.model.snapshots.last?.uri ?? ""
-        let broken = Action.verifySnapshot(uri: newest).description
-        play.memory.failures[broken] = .init(reason: "SnapshotDamaged", message: "", first: play.now, last: play.now, count: 3)
+        play.model.damagedSnapshots = [play.model.snapshots.last?.name ?? ""]
         play.requests.restores = [EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))]
         #expect(play.run { $0.requests.restores.first?.status.report != nil })
         #expect(play.requests.restores.first?.status.report?.artifact?.uri == play.model.snapshots.first?.uri)

@@ -141,7 +141,7 @@ struct OrderTests {
     func slowToRead() {
         var play = Self.play()
         play.requests.restores = [Self.restore(given: play.now)]
-        #expect(play.run { $0.actions.last?.name == "VerifySnapshot" })
+        #expect(play.run { $0.actions.last?.name == "ResolveTarget" })
         play.now = play.now + .seconds(3600)
         #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty })
         #expect(play.actionNames.contains("Restore"))
@@ -152,7 +152,7 @@ struct OrderTests {
         var play = Self.play()
         Self.plan(&play)
         play.step()
-        #expect(play.status.blocked.map(\.unblockedWhen) == ["quorate restore orders --approve plan"])
+        #expect(play.status.blocked == [])
         play.now = play.now + .seconds(590)
         #expect(Self.endings(&play, turns: 1).isEmpty)
         play.now = play.now + .seconds(11)

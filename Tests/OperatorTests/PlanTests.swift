@@ -89,7 +89,7 @@ private struct Site {
         let (disk, store) = (self.disk, self.snapshots)
         let hands = LiveHands(
             runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
-            examine: { path in throw BackupError(.notFound, path) }, archives: self.archives, clock: self.clock, disk: disk)
+            archives: self.archives, clock: self.clock, disk: disk)
         let reconciler = ClusterReconciler(
             objects: objects, hands: hands, clock: self.clock, baseDirectory: "/srv",
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in nil }, mayAct: { true },

@@ -129,7 +129,8 @@ struct ProofTests {
         #expect(play.events.count { $0.reason == "SnapshotDamaged" } == 1)
         let removal = play.actions.firstIndex { $0.name == "RemoveSnapshot" } ?? play.actions.endIndex
         #expect(play.actions[..<removal].map(\.name) == ["ProveSnapshot", "TakeSnapshot", "ProveSnapshot"])
-        #expect(play.run { $0.model.snapshots.count == 1 })
+        // The damaged one is neither counted nor removed.
+        #expect(play.run { $0.model.snapshots.count == 2 } && play.model.snapshots[0].name == "c")
     }
 
     @Test("Where the new snapshot is damaged too, not one after the other is taken")

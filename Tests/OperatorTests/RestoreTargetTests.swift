@@ -52,7 +52,7 @@ struct RestoreTargetTests {
         let report = shown?.report
         #expect(report?.target == .revision(25) && report?.revision == 25 && report?.possiblyLost == 26...30)
         #expect(report?.artifact?.revision == 20 && report?.resolved == "revision 25")
-        #expect(report?.summary.contains("would be gone") == true)
+        #expect(report?.summary.hasSuffix("will be lost, including revisions 26 to 30.") == true)
         for _ in 0..<20 { play.step() }
         #expect(play.actionNames == ["ResolveTarget"], "what is shown is not looked for again")
 
@@ -92,15 +92,15 @@ struct RestoreTargetTests {
             change(&play)
             let status = Self.ask(restore, &play)
             #expect(status?.phase == .failed)
-            #expect(!play.actionNames.contains { $0 != "ResolveTarget" && $0 != "VerifySnapshot" })
+            #expect(!play.actionNames.contains { $0 != "ResolveTarget" })
             return status?.message ?? ""
         }
         #expect(message(Self.restore(.revision(31))).hasPrefix("revision 31 was not seen yet: the highest is 30"))
         #expect(message(Self.restore(.revision(31))).contains("no recovery window"))
         let early = Timestamp(seconds: 1_700_000_000)
-        #expect(message(Self.restore(.time(early))).contains("is before the oldest snapshot"))
+        #expect(message(Self.restore(.time(early))).hasPrefix("no backup leads to time"))
         let window = RecoveryWindow(earliest: Timestamp(seconds: 1_799_999_000), latest: Timestamp(seconds: 1_799_999_900))
-        for time in [window.earliest - .seconds(1), window.latest + .seconds(1)] {
+        for time in [window.latest + .seconds(1), window.latest + .seconds(60)] {
             let told = message(Self.restore(.time(time))) { play in
                 play.cluster.spec.backup?.archive = ArchiveSpec()
                 play.cluster.status.backup.recoveryWindow = window
@@ -112,7 +112,7 @@ struct RestoreTargetTests {
         let compacted = message(Self.restore(.revision(3))) { play in
             for index in play.model.snapshots.indices { play.model.snapshots[index].contents.compactRevision = 5 }
         }
-        #expect(compacted.hasPrefix("revision 3 was compacted"))
+        #expect(compacted.hasPrefix("no backup leads to revision 3"))
         #expect(message(Self.restore(.beforeDelete("k"))) { $0.model.snapshots = [] }.contains("quorate snapshot orders"))
         #expect(message(Self.restore(.revision(9), from: "file:///nowhere")).contains("no such snapshot"))
     }
@@ -132,13 +132,8 @@ struct RestoreTargetTests {
         ]
         #expect(play.run { $0.requests.snapshots.isEmpty && $0.status.revision >= 1_000 })
         for (revision, life) in [(15, first), (1_000, play.status.clusterID)] as [(Int64, String?)] {
-            play.actions = []
-            #expect(Self.ask(Self.restore(.revision(revision)), &play)?.phase == .awaitingApproval)
-            guard case .resolveTarget(let question)? = play.actions.first else {
-                Issue.record("\(play.actionNames)")
-                continue
-            }
-            #expect(question.clusterID == life, "revision \(revision)")
+            let shown = Self.ask(Self.restore(.revision(revision)), &play)
+            #expect(shown?.phase == .awaitingApproval && shown?.report?.artifact?.clusterID == life, "revision \(revision)")
         }
     }
 

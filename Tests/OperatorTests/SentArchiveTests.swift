@@ -355,24 +355,25 @@ struct SentArchiveTests {
     func reading() throws {
         let (bucket, disk) = (OneBucket(), SimulatedDisk(seed: 1))
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
-        func find() throws -> ReadableArchives { try ReadableArchives(of: "abc", Self.places, everywhere) }
-        let name = "abc-0000000000000000"
+        func find() -> CatalogReader { CatalogReader(Self.places.backupSource([], current: "abc"), disk: everywhere) }
+        let (name, segment) = ("abc-0000000000000000", "0000000000000000-0000000000000000.wal")
         let (there, here) = ("s3://etcd/orders/archive/\(name)", "/srv/backups/orders/archive/\(name)")
-        _ = try bucket.memory.put("archive/\(name)/start.json", [1], if: .absent)
-        #expect(try find().paths == [there])
+        _ = try bucket.memory.put("archive/\(name)/\(segment)", [1], if: .absent)
+        _ = try bucket.memory.put("archive/def-0000000000000000/\(segment)", [1], if: .absent)
+        #expect(find().contents.segments.map(\.directory) == [there], "another cluster's archive is not read")
         try disk.makeDirectory(here)
-        let both = try find()
-        #expect(both.paths == [there, here] && both.notes.isEmpty)
+        try disk.replace("\(here)/\(segment)", with: [1])
+        let both = find()
+        #expect(both.contents.segments.map(\.directory) == [there, here] && both.unreadableRoots.isEmpty)
 
         bucket.isAway(true)
-        let rest = try find()
-        #expect(rest.paths == [here] && rest.notes.count == 1)
-        // What it lacks may be in the bucket, which may come back; what is damaged is so in any case.
-        #expect(isStoreAway(rest.cause(of: RecoveryError(.unreachable, "", "revision 7 is not reached"))))
-        #expect(!isStoreAway(rest.cause(of: RecoveryError(.damaged, here, "its hash is wrong"))))
-        try disk.remove(here)
-        let error = #expect(throws: BackupError.self) { try find() }
-        #expect(error.map { isStoreAway($0) } == true)
+        let rest = find()
+        #expect(rest.contents.segments.map(\.directory) == [here] && rest.unreadableRoots.map(\.code) == [.unavailable])
+        // What it lacks may be in the bucket, which may come back.
+        var request = RestoreRequest(from: [], to: "/out", target: .revision(7))
+        request.backups = Self.places.backupSource([], current: "abc")
+        let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: everywhere) }
+        #expect(error?.isStoreAway == true)
     }
 
     @Test("A bucket that goes away while it is read is given time, and is not taken for a disk that failed")
@@ -386,12 +387,16 @@ struct SentArchiveTests {
         var metadata = ObjectMeta(name: "orders")
         metadata.annotations[baseDirectoryAnnotation] = "/srv"
         let cluster = EtcdCluster(metadata: metadata, spec: EtcdClusterSpec())
-        let question = TargetQuestion(
-            asker: "r", target: .revision(7), snapshots: ["s3://etcd/orders/a.snapshot"], clusterID: "abc", logs: [], from: nil)
-        for action in [Action.verifySnapshot(uri: "s3://etcd/orders/a.snapshot"), .resolveTarget(question)] {
-            let error = await #expect(throws: ActionError.self) { try await hands.perform(action, on: cluster) }
-            #expect(error?.reason == ActionError.storeAway, "\(action.name): \(error?.message ?? "")")
+        var question = TargetQuestion(
+            asker: "r", target: .revision(7), snapshots: [], clusterID: "abc", from: "s3://etcd/orders/a.snapshot")
+        // A preview says so at once.
+        guard case .resolved(.refused) = try await hands.perform(.resolveTarget(question), on: cluster) else {
+            Issue.record("the preview is not refused")
+            return
         }
+        question.stagesData = true
+        let error = await #expect(throws: ActionError.self) { try await hands.perform(.resolveTarget(question), on: cluster) }
+        #expect(error?.reason == ActionError.storeAway, "\(error?.message ?? "")")
     }
 
     @Test("A moment that has not arrived in the bucket yet can be restored from here")

@@ -24,7 +24,7 @@ struct UpgradeTests {
                     throw BackupError(.damaged, path)
                 }
             },
-            examine: { path in throw BackupError(.notFound, path) }, archives: LogArchives(disk: disk, clock: self.clock),
+            archives: LogArchives(disk: disk, clock: self.clock),
             clock: self.clock, disk: disk)
     }
 

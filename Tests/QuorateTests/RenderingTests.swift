@@ -233,7 +233,7 @@ struct RenderingTests {
             """
             Restoring orders would:
 
-              1. take this snapshot, which was read and is whole
+              1. build the data from these backups; this was tried on a copy
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
                  Taken     2026-11-22T22:57:56Z (5m ago) from orders-2
                  Revision  41900
@@ -241,11 +241,11 @@ struct RenderingTests {
                  SHA-256   abababababababababababababababababababababababababababababababab
               2. stop what still runs of the old members
               3. move the old data aside; nothing is deleted
-              4. start one member from the snapshot, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
+              4. start one member from that data, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
               5. grow to 3 members
 
-            What may be lost: revisions 41901 to 42000. In words: Restored.
-            The cluster has quorum now: what is written to it after the snapshot, until the restore begins, would be lost.
+            Restored.
+            The cluster has quorum now: what is written to it until the restore begins will be lost too.
             """)
     }
 
@@ -261,13 +261,13 @@ struct RenderingTests {
         expectLines(
             Array(lines[2..<8]) + [lines.last ?? ""],
             """
-              1. take this snapshot, which was read and is whole, and what was archived around it
+              1. build the data from these backups; this was tried on a copy
                  Target    before the last deletion of /orders/2
                  That is   revision 41950, entry 9: /orders/2 was deleted last by revision 41951
                  When      by 2026-11-22T23:02:56Z, when the archive saw it
                            nothing followed it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
-            The cluster has quorum now: what is written to it after that, until the restore begins, would be lost.
+            The cluster has quorum now: what is written to it until the restore begins will be lost too.
             """)
     }
 
@@ -276,17 +276,18 @@ struct RenderingTests {
         var restore = Samples.restore()
         restore.status.report?.artifact = nil
         restore.status.report?.revision = 42_000
+        restore.status.report?.writtenBy = Samples.now
         restore.status.report?.sources = ["/srv/data/orders/orders-2/data/member/snap/db: the database"]
         let lines = RestoreView.proposal(for: Samples.cluster(), by: restore, now: Samples.now)
         expectLines(
             Array(lines[2..<8]),
             """
-              1. take what is left of the members, since there is no snapshot; it was tried out on a copy
-                 Revision  42000
+              1. build the data from what is left of the members and their WAL; this was tried on a copy
+                 Up to     revision 42000, written at or before 2026-11-22T23:02:56Z
                  From      /srv/data/orders/orders-2/data/member/snap/db: the database
               2. stop what still runs of the old members
               3. move the old data aside; nothing is deleted
-              4. start one member from that, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
+              4. start one member from that data, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
             """)
     }
 
@@ -297,7 +298,8 @@ struct RenderingTests {
         #expect(lines.first == "Restored.")
         #expect(
             lines.suffix(3) == [
-                "Possibly lost  revisions 41901 to 42000", "Moved aside    /srv/data/orders/removed/orders-1",
+                "Lost           revisions 41901 to 42000, and any later writes",
+                "Moved aside    /srv/data/orders/removed/orders-1",
                 "Took           9s",
             ])
     }

@@ -11,10 +11,11 @@ struct TakeBackTests {
     /// Runs a command line against a controller that has one restore, which is under way.
     /// - Parameter advance: What becomes of it whenever it is looked at.
     private static func run(
-        _ words: [String], _ phase: RestorePhase, advance: @escaping @Sendable (inout EtcdRestore) -> Void = { _ in }
+        _ words: [String], _ phase: RestorePhase, isApproved: Bool = true,
+        advance: @escaping @Sendable (inout EtcdRestore) -> Void = { _ in }
     ) async throws -> (status: CommandStatus, notes: String, restore: EtcdRestore) {
         var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
-        (restore.spec.approved, restore.status.phase) = (true, phase)
+        (restore.spec.approved, restore.status.phase) = (isApproved, phase)
         let stored = Mutex(restore)
         let recorder = Recorder()
         var status = CommandStatus.failed
@@ -44,6 +45,14 @@ struct TakeBackTests {
             restore.withdraw("Cancelled before any data was moved aside.", at: Samples.now)
         }
         #expect(ended.status == .done && ended.notes.contains("Cancelled before any data"), "\(ended.notes)")
+    }
+
+    @Test("A preview is withdrawn, and does not end as an error")
+    func preview() async throws {
+        let ended = try await Self.run(["--cancel"], .awaitingApproval, isApproved: false)
+        #expect(ended.status == .done && ended.restore.status.reason == "Withdrawn", "\(ended.notes)")
+        let ending = Entry.ending(of: CommandError.preview("Nothing was done."))
+        #expect(ending.status == .unsafe && ending.text == "Nothing was done.\n")
     }
 
     @Test("One that has not begun is withdrawn; one that has moved data aside goes on, and --undo is named")

@@ -1,3 +1,4 @@
+internal import FoundationEssentials
 internal import Glibc
 internal import Platform
 internal import Testing
@@ -41,6 +42,38 @@ struct TakeOverTests {
             #expect(taken.settings == ["auto-compaction-retention": "1h"])
             #expect(taken.tuning.electionTimeout == .seconds(1) && taken.tuning.snapshotCount == 100_000)
             #expect(taken.urls(nil).listenClients == "http://0.0.0.0:23791")
+        }
+    }
+
+    @Test("After a restore, new members have the addresses and settings of those that were adopted in place")
+    func restored() async throws {
+        try await Machine.run { machine in
+            var cluster = machine.cluster("orders", TestEngine.etcd35.choice)
+            let runtime = machine.runtime()
+            var old: [MemberPlace] = []
+            for number in 1...2 {
+                let directory = try cluster.memberDirectory("orders-\(number)")
+                _ = try await runtime.provision("orders-\(number)", of: cluster)
+                var record = try #require(try directory.record(on: machine.disk))
+                let text = """
+                    {"clientURLs":["http://10.0.0.\(number):2379"],"dataDirectory":"/srv/etcd","level":"3.5","name":"old",
+                    "listenClientURLs":["http://0.0.0.0:2379"],"listenPeerURLs":["http://0.0.0.0:2380"],
+                    "peerURLs":["http://10.0.0.\(number):2380"],"settings":{"max-txn-ops":"200"},"tuning":{"quota":1,
+                    "electionTimeout":[0,1],"heartbeatInterval":[0,1],"snapshotCount":1}}
+                    """
+                record.taken = try JSONDecoder().decode(TakenMember.self, from: Data(text.utf8))
+                try directory.write(record, on: machine.disk)
+                old.append(record.place(in: directory))
+                _ = try await runtime.retire(record.name, of: cluster, label: "back")
+            }
+            cluster.restoreLabel = "back"
+            var new: [MemberPlace] = []
+            for name in ["orders-1", "orders-3", "orders-4"] { new.append(try await runtime.provision(name, of: cluster)) }
+            #expect(
+                new.prefix(2).map(\.clientURL) == old.map(\.clientURL) && new.prefix(2).map(\.peerURL) == old.map(\.peerURL))
+            #expect(!old.map(\.clientURL).contains(new[2].clientURL), "each address is given once")
+            let taken = try cluster.memberDirectory("orders-3").record(on: machine.disk)?.taken
+            #expect(taken?.settings == ["max-txn-ops": "200"] && taken?.dataDirectory == new[1].dataDirectory)
         }
     }
 

@@ -42,7 +42,7 @@ public final class PiecedFiles: BackupFiles {
     /// - Parameter segment: With its folder: `archive/CLUSTERID-BASE/SEGMENT.wal`.
     /// - Returns: Nil where there are none.
     public func pieces(of segment: String) throws(BackupError) -> PiecedSegment? {
-        try self.chain(of: segment).whole
+        try self.chain(of: segment, needsAll: true).whole
     }
 
     // MARK: Reading
@@ -97,7 +97,7 @@ public final class PiecedFiles: BackupFiles {
             return try self.files.read(file, at: offset, count: count)
         }
         if let bytes = self.known(segment)?.read(file, at: offset, count: count) { return bytes }
-        if let bytes = try self.chain(of: segment).read(file, at: offset, count: count) { return bytes }
+        if let bytes = try self.chain(of: segment, needsAll: false).read(file, at: offset, count: count) { return bytes }
         throw .changed("\(self.uri)/\(file.name)")
     }
 
@@ -112,7 +112,7 @@ public final class PiecedFiles: BackupFiles {
     /// The files that are there only in pieces.
     /// - Parameters:
     ///   - files: All whose names begin with the segments'.
-    ///   - isLast: See ``chain(of:_:needsBytes:isLast:)``.
+    ///   - isLast: See ``chain(of:_:needsBytes:needsAll:isLast:)``.
     private func made(
         of files: [BackupFile], below prefix: String, isLast: Bool
     ) throws(BackupError) -> [BackupFile]? {
@@ -138,11 +138,14 @@ public final class PiecedFiles: BackupFiles {
     }
 
     /// All pieces of a segment, with their bytes.
-    private func chain(of segment: String) throws(BackupError) -> PieceChain {
+    /// - Parameter needsAll: See ``chain(of:_:needsBytes:needsAll:isLast:)``.
+    private func chain(of segment: String, needsAll: Bool) throws(BackupError) -> PieceChain {
         var attempt = 1
         while true {
             let files = try self.files.list("\(segment)\(ArchivePiece.folderSuffix)/")
-            if let chain = try self.chain(of: segment, files, needsBytes: true, isLast: attempt == Self.attempts) {
+            if let chain = try self.chain(
+                of: segment, files, needsBytes: true, needsAll: needsAll, isLast: attempt == Self.attempts)
+            {
                 return chain
             }
             attempt += 1
@@ -152,10 +155,12 @@ public final class PiecedFiles: BackupFiles {
     /// Reads those pieces that are not known yet.
     /// - Parameters:
     ///   - files: The pieces as they were listed.
+    ///   - needsAll: Whether a piece that the store refuses to return is an error, as it is for a writer. For a reader it ends
+    ///     the segment, like a damaged one: one piece in cold storage must not hide the whole store.
     ///   - isLast: Whether a piece that vanished since then ends the segment. Otherwise the result is nil: the segment may be
     ///     whole by now, and must be looked for again.
     private func chain(
-        of segment: String, _ files: [BackupFile], needsBytes: Bool, isLast: Bool
+        of segment: String, _ files: [BackupFile], needsBytes: Bool, needsAll: Bool = false, isLast: Bool
     ) throws(BackupError) -> PieceChain? {
         let present = files.enumerated().prefix { $0.element.name == ArchivePiece.name(segment, UInt64($0.offset)) }
             .map(\.element)
@@ -174,8 +179,9 @@ public final class PiecedFiles: BackupFiles {
                     chain.refused = piece.tag
                     return chain
                 } catch {
-                    guard error.code == .notFound else { throw error }
-                    return isLast ? chain : nil
+                    if error.code == .notFound { return isLast ? chain : nil }
+                    guard !needsAll, error.code != .unavailable else { throw error }
+                    return chain
                 }
             }
         }

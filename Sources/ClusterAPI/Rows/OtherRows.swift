@@ -55,7 +55,7 @@ extension EtcdRestore: ShownResource {
             .word(restore.spec.approved ? "Yes" : "No")
         },
         Row("Revision", "The store's revision that it brings back.") { restore, _ in
-            .text(restore.status.report.map { String($0.artifact?.revision ?? $0.revision) })
+            .text(restore.status.report.map { String($0.revision > 0 ? $0.revision : $0.artifact?.revision ?? 0) })
         },
         Row(
             "Age", "How long ago it was asked for.", printed: PrinterColumn("date", ".metadata.creationTimestamp", isLast: true)

@@ -311,8 +311,13 @@ extension RestoreSource: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field(
             "from", &self.from, .source,
-            "A path, or a URI with file:/// or s3://; when left out, the backup store's best snapshot for the target.")
+            "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. "
+                + "When left out, the cluster's own backup store.")
         list.field("target", &self.target, .target, "The moment to bring back: one of its fields; latest when left out.")
+        list.field(
+            "allowDamagedLog", &self.allowsDamagedLog, .bool,
+            "Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.",
+            isOmitted: !self.allowsDamagedLog)
     }
 }
 

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import YAML
 
@@ -36,7 +37,7 @@ extension EtcdRestoreSpec: Fielded {
             isOmitted: !self.source.isUndo)
         list.rule(
             "undo", "from", "target",
-            message: self.source.isUndo && self.source != .undo
+            message: self.source.isUndo && (self.source.from != nil || self.source.target != .latest)
                 ? "undo brings back all that the last restore moved aside: leave out from and target" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
         list.field("approved", &self.approved, .bool, "Nothing is done before a person has said so.")
@@ -86,6 +87,7 @@ extension RestoreResult: Fielded {
         list.field("target", &self.target, .target, "The moment that was asked for.")
         list.field("resolved", &self.resolved, .text, "What the target means, in words.")
         list.field("revision", &self.revision, .integer, "The revision that is brought back; 0 until it is known.")
+        list.field("writtenBy", &self.writtenBy, .timestamp, "The recovery point: that revision was written at or before it.")
         list.field("timing", &self.timing, .list(of: .text), "When that revision was, and what proves it.")
         list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision seen before the loss.")
         list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")

@@ -53,5 +53,22 @@ extension SnapshotProof: Fielded {
         list.field("time", &self.time, .timestamp, "When the proof ended.", .required)
         list.field("restoreMilliseconds", &self.restoreMilliseconds, .integer, "How long the restore took.")
         list.field("message", &self.message, .text, "What is wrong, or why nothing is known.", isOmitted: self.message.isEmpty)
+        list.field("replayedRevision", &self.replayedRevision, .integer, "The revision that replaying the WAL archive reached.")
+        list.field(
+            "damagedSegments", &self.damagedSegments, .list(of: .object), "Damage in the WAL archive after the snapshot.",
+            isOmitted: self.damagedSegments.isEmpty)
+    }
+}
+
+extension DamagedSegment: Fielded {
+    static var blank: DamagedSegment { DamagedSegment(path: "", lastEntry: 0, message: "") }
+
+    mutating func fields(_ list: inout Fields) {
+        list.field("path", &self.path, .text, "The path or URI of the segment.", .required)
+        list.field("lastEntry", &self.lastEntry, .integer, "The index of the last entry that can be read.")
+        list.field("lastTime", &self.lastTime, .timestamp, "The last time that can be restored from the segment.")
+        list.field(
+            "lostThrough", &self.lostThrough, .integer, "The last entry known to be lost; absent if only time marks are.")
+        list.field("message", &self.message, .text, "What is wrong with the segment.")
     }
 }

@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterAPI
 internal import Platform
 internal import Runtimes
@@ -22,6 +23,8 @@ struct Draft {
     var status: EtcdClusterStatus
     var memory: ClusterMemory
     var operation: Operation?
+    /// What can be restored from the backup store alone.
+    var catalog: BackupCatalog
     private(set) var blocked: [BlockedAction] = []
     private(set) var events: [EventDraft] = []
     private(set) var snapshotWrites: [EtcdSnapshot] = []
@@ -43,6 +46,7 @@ struct Draft {
         self.view = ClusterView(input)
         self.status = input.cluster.status
         self.status.forgetFuture(after: input.now)
+        self.catalog = BackupCatalog(input.observed, self.status)
         self.memory = input.memory
         self.operation = self.status.operation.flatMap { Operation($0) }
         // What is missing while people work on a paused cluster is not held against it afterwards.

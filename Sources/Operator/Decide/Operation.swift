@@ -93,6 +93,28 @@ struct Restoration: Hashable {
     var undone: [String] = []
     /// Of such a one: the revision after which all that is written is lost; 0 where it is not known.
     var since: Int64 = 0
+    /// The source that the request named, and whether it may end at damage.
+    var from: String?
+    var allowsDamagedLog = false
+    /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
+    var staged: String?
+    var sizeBytes: Int64 = 0
+    /// See ``ResolvedTarget``.
+    var highestRevision: Int64 = 0
+    var writtenBy: Timestamp?
+    var sources: [String] = []
+    var omitted: [String] = []
+    /// The id of the cluster that is replaced. The status no longer has it once the data is moved aside.
+    var replacedClusterID: String?
+    /// If this restore replaced an unfinished one: the label under which that one moved the old data aside.
+    var inheritedLabel: String?
+    /// Whether the members that it stops were made by that unfinished restore, and so hold none of the old data.
+    var discardsMembers = false
+    /// Why it cannot go on. Only another restore ends this state.
+    var failure: String?
+
+    /// What the directories that it moves aside are labelled with.
+    var label: String { self.inheritedLabel ?? self.request ?? Draft.bootstrapLabel }
 
     struct Snapshot: Hashable {
         var uri: String
@@ -164,6 +186,18 @@ extension Restoration {
         self.movedAside = lines("movedAside")
         self.undone = lines("undone")
         self.since = Int64(details["since"] ?? "") ?? 0
+        self.from = details["from"]
+        self.allowsDamagedLog = details["allowDamagedLog"] == "true"
+        self.staged = details["staged"]
+        self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
+        self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
+        self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
+        self.sources = lines("sources")
+        self.omitted = lines("omitted")
+        self.replacedClusterID = details["replacedCluster"]
+        self.inheritedLabel = details["movedAsideAs"]
+        self.discardsMembers = details["discardsMembers"] == "true"
+        self.failure = details["failure"]
     }
 
     fileprivate var details: [String: String] {
@@ -183,6 +217,18 @@ extension Restoration {
         if !self.movedAside.isEmpty { details["movedAside"] = self.movedAside.joined(separator: "\n") }
         if !self.undone.isEmpty { details["undone"] = self.undone.joined(separator: "\n") }
         if self.since > 0 { details["since"] = String(self.since) }
+        details["from"] = self.from
+        if self.allowsDamagedLog { details["allowDamagedLog"] = "true" }
+        details["staged"] = self.staged
+        if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
+        if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
+        details["writtenBy"] = self.writtenBy?.rfc3339
+        if !self.sources.isEmpty { details["sources"] = self.sources.joined(separator: "\n") }
+        if !self.omitted.isEmpty { details["omitted"] = self.omitted.joined(separator: "\n") }
+        details["replacedCluster"] = self.replacedClusterID
+        details["movedAsideAs"] = self.inheritedLabel
+        if self.discardsMembers { details["discardsMembers"] = "true" }
+        details["failure"] = self.failure
         return details
     }
 }
@@ -210,5 +256,15 @@ extension RestoreTarget {
         case "beforeDelete": self = .beforeDelete(value)
         default: return nil
         }
+    }
+}
+
+extension EtcdCluster {
+    /// The label of the data that the restore under way moves aside, or else the last one; nil if there was none.
+    var restoreLabel: String? {
+        if case .restore(let restoration)? = self.status.operation.flatMap({ Operation($0) })?.change {
+            return restoration.label
+        }
+        return self.status.lastRestore?.label
     }
 }

@@ -43,7 +43,7 @@ extension Draft {
         status.leader = self.view.isQuorate ? self.view.leader : nil
         status.readyReplicas = status.members.count { $0.state == .ready }
         status.selector = self.spec.runtime.kubernetes == nil ? nil : self.cluster.podSelector
-        status.backup.lastSnapshot = self.input.observed.snapshots?.snapshots.last?.artifact ?? status.backup.lastSnapshot
+
         status.blocked = self.blocked
         status.phase = self.phase(status)
         status.conditions = Conditions(draft: self, status: status, why: turn.why).all()
@@ -145,7 +145,9 @@ extension Draft {
     /// Tells how old the oldest snapshot is, and when one was last verified. While their store cannot be read, what was told
     /// before still holds.
     private mutating func reportSnapshots() {
-        guard let snapshots = self.input.observed.snapshots?.snapshots else { return }
+        guard self.input.observed.snapshots != nil else { return }
+        let snapshots = self.catalog.usableSnapshots
+        self.status.backup.lastSnapshot = snapshots.last?.artifact ?? self.status.backup.lastSnapshot
         self.status.backup.oldestSnapshot = snapshots.first?.labels.takenAt
         // A restore may have read another cluster's.
         let last = self.memory.verification.flatMap { last in snapshots.contains { $0.uri == last.uri } ? last.time : nil }
@@ -173,14 +175,15 @@ extension Draft {
             return
         }
         guard let archive = self.input.observed.archive else {
-            // The old lag may be wrong by now. What could be restored then still can be.
+            // The old lag may be wrong by now. What could be restored then still can be, and the store may have more.
             self.status.backup.archiveLag = nil
+            self.status.backup.recoveryWindow = self.window ?? self.status.backup.recoveryWindow
             return
         }
         // After a restore the archive is of the old cluster until it follows the new one's log.
         let isCurrent = archive.clusterID == self.status.clusterID
         self.status.backup.archiveLag = isCurrent ? self.lag(of: archive) : nil
-        if isCurrent { self.status.backup.recoveryWindow = self.window(of: archive) }
+        if isCurrent { self.status.backup.recoveryWindow = self.window }
     }
 
     /// The times that can be restored now: what a bucket still lacks is read from this machine.
@@ -215,7 +218,11 @@ extension Draft {
 
     /// Why not every point in time can be restored, as a condition's reason and message.
     var archiveProblem: (reason: String, message: String)? {
-        guard let spec = self.spec.backup?.archive, let archive = self.input.observed.archive else { return nil }
+        guard let spec = self.spec.backup?.archive else { return nil }
+        if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {
+            return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). Take a snapshot.")
+        }
+        guard let archive = self.input.observed.archive else { return nil }
         if let disagreement = archive.disagreement {
             return ("ArchiveDisagrees", "The archive lacks what the cluster reported: \(disagreement). Take a snapshot.")
         }
@@ -245,18 +252,17 @@ extension Draft {
         return ArchiveLag(revisions: Int64(clamping: commit - archive.position.index), seconds: max(0, age.components.seconds))
     }
 
-    /// Starts at the oldest snapshot that the archive continues from.
-    private func window(of archive: ArchiveObservation) -> RecoveryWindow? {
-        guard let latest = archive.completeUntil else { return nil }
-        let base = self.input.observed.snapshots?.snapshots.first { snapshot in
-            snapshot.labels.clusterID == archive.clusterID && snapshot.contents.raftIndex >= archive.base.index
-                && snapshot.contents.raftIndex <= archive.position.index
-        }
-        return base.map { snapshot in
-            // The log's own proof is exact: a snapshot begins some time before its last entry is written.
-            let isProven = archive.proof?.index == snapshot.contents.raftIndex
-            let earliest = (isProven ? archive.proof?.time : nil) ?? snapshot.labels.takenAt
-            return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
-        }
+    /// The times that can be restored without a gap, up to the last one. It starts at a usable snapshot.
+    private var window: RecoveryWindow? {
+        guard let timeline = self.catalog[self.status.clusterID],
+            let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty })
+        else { return nil }
+        guard let base = range.snapshots.first,
+            let latest = range.windows.last?.upperBound ?? range.segments.last?.times?.upperBound
+        else { return nil }
+        // After an interruption nothing can be restored from the newest archive until a snapshot is taken.
+        guard timeline.gaps.last(where: { $0.after >= range.last })?.cause != .notArchived else { return nil }
+        let earliest = max(timeline.time(of: base), range.windows.last?.lowerBound ?? timeline.time(of: base))
+        return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
     }
 }

@@ -19,6 +19,8 @@ public struct LiveEyes: Eyes {
     let clock: any WallClock
     /// Nil for those who look once.
     let clientLooks: ClientLooks?
+    /// Nil if there is no disk to read WAL archives from.
+    var archiveListings: ArchiveListings?
 
     /// How long one member may take to answer.
     static let probeTimeout = LiveHands.probeTimeout
@@ -140,11 +142,13 @@ extension LiveHands {
 
     private var eyes: LiveEyes {
         let store = self.store
-        return LiveEyes(
+        var eyes = LiveEyes(
             runtime: TendedRuntime(runtime: self.runtime), connector: self.connector,
             store: { TendedSnapshots(store: store($0)) }, listings: self.listings,
             archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientLooks: self.clientLooks)
+        eyes.archiveListings = self.archiveListings
+        return eyes
     }
 }
 

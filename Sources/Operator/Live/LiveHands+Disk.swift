@@ -1,7 +1,7 @@
 public import Backups
 public import EtcdAPI
 public import Platform
-internal import Recovery
+
 public import Runtimes
 
 extension LiveEyes {
@@ -15,6 +15,7 @@ extension LiveEyes {
         self.init(
             runtime: runtime, connector: connector, store: { stores.open($0) }, archives: archives, authorities: authorities,
             clock: clock)
+        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
     }
 }
 
@@ -33,14 +34,6 @@ extension LiveHands {
         let stores = SnapshotStores(buckets: buckets, disk: disk, freeBytes: freeBytes)
         self.init(
             runtime: runtime, connector: connector, store: { stores.open($0) },
-            examine: { path in
-                let verified = try SnapshotInspector.verify(path, disk)
-                let modified = try disk.stat(path)?.modified ?? clock.now()
-                let name = path.split(separator: "/").last.map(String.init) ?? path
-                return SnapshotManifest(
-                    name: name, uri: try SnapshotLocation.parse(path).uri,
-                    labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: modified),
-                    sizeBytes: verified.sizeBytes, sha256: verified.sha256, contents: verified.contents, previous: "")
-            }, archives: archives, authorities: authorities, clock: clock, disk: disk, metrics: metrics)
+            archives: archives, authorities: authorities, clock: clock, disk: disk, metrics: metrics)
     }
 }

@@ -20,7 +20,9 @@ extension LiveHands {
             if action == .forget { await self.archives.end(cluster.storeKey) }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
-            return try await self.attempt(action, Places(cluster), progress)
+            var places = Places(cluster)
+            if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
+            return try await self.attempt(action, places, progress)
         } catch let error as RuntimeError {
             throw ActionError(action: action.description, reason: error.reason, message: error.message)
         } catch let error as EtcdError {
@@ -67,8 +69,8 @@ extension LiveHands {
             try await self.store(places.backups).remove(manifests)
         case .clearRemoved(let data):
             try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
-        case .verifySnapshot(let uri):
-            return .snapshot(try await self.verify(uri, places, report))
+        case .discardStagedData:
+            try await self.discardStagedData(places)
         case .proveSnapshot(let manifest, let level, let order):
             try self.beginProof(of: manifest, level, order, places)
         case .resolveTarget(let question):
@@ -78,10 +80,12 @@ extension LiveHands {
         case .makeAuthority, .changeAuthority, .removeAuthority, .issueCertificates, .enableAuthentication, .changeRootPassword:
             preconditionFailure("\(action.name) was carried out before")
         case .deleteData:
+            try await self.discardStagedData(places)
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
             self.proofs.forget(places.cluster)
             self.figures.forget(places.cluster)
+            self.archiveListings.forget(places.cluster.uid)
             try await self.runtime.release(places.cluster)
             // An unwritable store does not block a deletion: its snapshots can still be restored by name.
             await self.release(places)
@@ -232,28 +236,6 @@ extension LiveHands {
         }
     }
 
-    private func verify(_ uri: String, _ places: Places, _ report: @escaping Report) async throws -> SnapshotManifest {
-        let store = self.store(places.backups)
-        var listing: SnapshotListing?
-        do throws(BackupError) { listing = try await store.list() } catch {
-            // A bucket that does not answer says nothing of the snapshot in it.
-            if places.backups.isInBucket, uri.hasPrefix("\(places.backups.path)/") { throw error }
-        }
-        if let manifest = listing?.snapshots.first(where: { $0.uri == uri }) {
-            try await store.verify(manifest) { done, total in
-                report(ActionProgress(phase: "verifying", done: done, total: total))
-            }
-            return await self.completed(manifest)
-        }
-        do {
-            if let data = try await self.readData(at: uri, places, report) { return data }
-            return try await self.examine(try SnapshotLocation.parse(uri).path)
-        } catch {
-            // A store that does not answer says nothing of what is in it.
-            if isStoreAway(error) { throw error }
-            throw ActionError(action: "VerifySnapshot", reason: "BadSnapshot", message: "\(uri): \(error)")
-        }
-    }
 }
 
 extension ClusterPlace {

@@ -7,7 +7,7 @@ internal import Recovery
 internal import Runtimes
 
 extension LiveHands {
-    /// Begins to prove a snapshot.
+    /// Begins to verify a snapshot, and the part of the WAL archive that is replayed onto it.
     func beginProof(
         of manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ order: VerificationStatus.Order, _ places: Places
     ) throws(BackupError) {
@@ -27,8 +27,33 @@ extension LiveHands {
                 proof.result = error.code == .damaged ? .damaged : .unknown
                 proof.message = error.description
             }
+            if proof.result.isGood { Self.checkArchive(after: manifest, level, places, disk, &proof) }
             proof.time = clock.now()
             return proof
+        }
+    }
+
+    /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
+    private static func checkArchive(
+        after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places, _ disk: any Disk,
+        _ proof: inout SnapshotProof
+    ) {
+        do {
+            guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }
+            let store = try BackupSource(store: places.backups.path, disk: disk)?.snapshots ?? []
+            let later = store.filter { $0.labels.clusterID == manifest.labels.clusterID && $0.name != manifest.name }
+            var source = places.backupSource([manifest] + later, current: nil)
+            source.archiveRoots = [places.archives]
+            let scratch =
+                level == .restore ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
+            defer { scratch?.remove() }
+            let (damaged, replay) = try StoreVerification.checkArchive(
+                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk)
+            proof.replayedRevision = replay?.revision
+            proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
+        } catch {
+            proof.result = .unknown
+            proof.message = "the snapshot is sound, but its WAL archive could not be verified: \(error)"
         }
     }
 
@@ -60,5 +85,15 @@ extension LiveHands {
         guard let answer = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
         // etcd says -1 where nothing is compacted.
         return MemberHash(revision: revision, compactRevision: max(0, answer.compactRevision), hash: answer.hash)
+    }
+}
+
+extension DamagedSegment {
+    fileprivate init(_ segment: SegmentSummary) {
+        self.init(
+            path: segment.path, lastEntry: Int64(clamping: segment.last),
+            message: segment.damage?.reason ?? "its time marks are damaged or missing")
+        self.lostThrough = segment.damage.map { Int64(clamping: $0.lostThrough ?? segment.last + 1) }
+        self.lastTime = segment.times?.upperBound
     }
 }

@@ -8,8 +8,29 @@ internal import Runtimes
 extension LiveHands {
     typealias Report = @Sendable (ActionProgress) -> Void
 
-    /// Writes the data of the restored cluster's first member. It comes from the snapshot; from the archive too, for any but
-    /// the latest target; and from the logs of a lost cluster's members.
+    /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
+    /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
+    func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> TargetResolution {
+        let (disk, name) = (self.disk, "\(self.clock.now().nanoseconds).db")
+        return try await blocking {
+            let staged = StagedData(places.cluster, disk: disk)
+            defer { try? staged.removeWork() }
+            do {
+                let builder = RestoreBuilder(places: places, disk: disk, progress: Self.progress(report))
+                var (database, resolved) = try builder.build(question)
+                if question.stagesData {
+                    try staged.keep(database, as: name)
+                    resolved.staged = name
+                }
+                return .restorable(resolved)
+            } catch {
+                if question.stagesData, isStoreAway(error) { throw error }
+                return .refused("\(error)")
+            }
+        }
+    }
+
+    /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
     func restore(
         _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: Places, _ report: @escaping Report
     ) async throws {
@@ -17,149 +38,78 @@ extension LiveHands {
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let data = try await blocking {
-            let sources = try Self.sources(uri, options, places, disk) { done, total in
-                report(ActionProgress(phase: "verifying", done: done, total: total))
-            }
+            let builder = RestoreBuilder(places: places, disk: disk, progress: Self.progress(report))
+            let staged = StagedData(places.cluster, disk: disk)
+            var options = options
+            let database = try staged.path(of: options.staged) ?? Self.rebuild(uri, &options, builder)
             let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
-            let cluster = NewCluster(name: member, members: [only], token: options.token)
             var request = RestoreRequest(
-                from: sources.paths, to: wish.directory, target: options.target, cluster: cluster)
+                from: [database], to: wish.directory, cluster: NewCluster(name: member, members: [only], token: options.token))
             request.lastSeen = options.lastSeen
             request.release = DataVersion(places.cluster.engine.version)
-            let result: RestoreReport
+            let data: RestoredData
             do {
-                result = try Restore.run(request, disk: disk, progress: Self.progress(report))
-            } catch {
-                throw sources.archives.cause(of: error)
+                data = try Self.finish(request, options, builder)
+            } catch let error as RecoveryError where error.code == .damaged {
+                // The next attempt builds it again.
+                try staged.removeAll()
+                throw error
             }
             // The member's place keeps the report, not a file beside the directory.
             try? disk.remove("\(wish.directory).report.json")
-            var data = result.restored
-            data.sources += sources.archives.notes
             return data
         }
         try await self.runtime.fill(member, of: places.cluster, from: origin, with: wish.directory, report: data)
+        try? await self.discardStagedData(places)
     }
 
-    /// The files to read: the snapshot, and every surviving log of a lost cluster. Those logs do not continue a snapshot of
-    /// another cluster, such as one from before an earlier restore.
-    private static func sources(
-        _ uri: String?, _ options: RestoreOptions, _ places: Places, _ disk: any Disk,
-        progress: @escaping (Int64, Int64) -> Void
-    ) throws -> (paths: [String], archives: ReadableArchives) {
-        guard options.aside.isEmpty else { return (try self.together(options.aside, disk), ReadableArchives()) }
-        guard let uri else {
-            guard let lost = options.lostCluster else { return ([], ReadableArchives()) }
-            let archives = try ReadableArchives(of: lost.id, places, disk)
-            return (try self.survivors(lost, disk) + archives.paths, archives)
-        }
-        let snapshot = try SnapshotLocation.parse(uri).path
-        if let data = try MemberData(at: snapshot, disk) {
-            // Its own log has what came after its database. For a moment before that, the archive may be needed.
-            let isWhole = data.isTable || options.target == .latest
-            let archives = try isWhole ? ReadableArchives() : ReadableArchives(of: options.snapshotClusterID, places, disk)
-            return ([data.path] + archives.paths, archives)
-        }
-        let (_, sha256) = try SavedSnapshot.verify(snapshot, disk, takesDatabase: true, progress: progress)
-        if let expected = options.sha256, expected != sha256 {
-            throw BackupError(.damaged, "\(snapshot): its image has SHA-256 \(sha256), not \(expected) as when it was listed")
-        }
-        guard let lost = options.lostCluster else {
-            guard options.target != .latest else { return ([snapshot], ReadableArchives()) }
-            let archives = try ReadableArchives(of: options.snapshotClusterID, places, beside: snapshot, disk)
-            return ([snapshot] + archives.paths, archives)
-        }
-        let survivors = try self.survivors(lost, disk)
-        let archives = try ReadableArchives(of: lost.id, places, beside: snapshot, disk)
-        let logs = survivors + archives.paths
-        let isOfLost = options.snapshotClusterID.isEmpty || options.snapshotClusterID == lost.id
-        return (isOfLost || survivors.isEmpty ? [snapshot] + (isOfLost ? logs : []) : logs, archives)
-    }
-
-    private static func survivors(_ lost: RestoreOptions.LostCluster, _ disk: any Disk) throws -> [String] {
-        try lost.survivors.map { "\($0)/data" }.filter { path in
-            guard try disk.stat("\(path)/member/wal") != nil else { return false }
-            // Members of an earlier cluster may have come back with their machines: their logs continue nothing.
-            return lost.id.isEmpty || LogIdentity.clusterID(ofData: path, disk) == lost.id
-        }
-    }
-
-    /// Tries a target on a copy, beside the members' data.
-    func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> ResolvedTarget {
+    func discardStagedData(_ places: Places) async throws {
         let disk = self.disk
-        let scratch = "\(places.cluster.dataDirectory)/.target"
-        return try await blocking {
-            var snapshots: [String: String] = [:]
-            var data: [MemberData] = []
-            for uri in question.snapshots {
-                let path = try SnapshotLocation.parse(uri).path
-                if let found = try MemberData(at: path, disk) { data.append(found) } else { snapshots[path] = uri }
-            }
-            let paths = snapshots.keys.sorted() + data.map(\.path)
-            let isTable = data.contains(where: \.isTable)
-            let archives =
-                try isTable
-                ? ReadableArchives() : ReadableArchives(of: question.clusterID, places, beside: snapshots.keys.min(), disk)
-            let logs =
-                try question.aside.isEmpty
-                ? question.logs.filter { try !isTable && disk.stat($0) != nil } : Self.together(question.aside, disk)
-            let request = RestoreRequest(from: paths + archives.paths + logs, to: scratch, target: question.target)
-            let found: RestoreReport
+        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
+    }
+
+    /// Makes the data directory. Members of a lost cluster ran until after the database was staged, so their data is read once
+    /// more. If that fails, the staged database is restored alone: it has everything that the plan promised.
+    private static func finish(
+        _ request: RestoreRequest, _ options: RestoreOptions, _ builder: RestoreBuilder
+    ) throws -> RestoredData {
+        var notes: [String] = []
+        var result: RestoreReport?
+        if let lost = options.lostCluster, options.target == .latest {
             do {
-                found = try Restore.resolve(request, disk: disk, progress: Self.progress(report))
+                var all = request
+                all.sources += try builder.survivors(lost.survivors.map { "\($0)/data" }, of: lost.id)
+                if all.sources.count > 1 { result = try Restore.run(all, disk: builder.disk, progress: builder.progress) }
             } catch {
-                throw archives.cause(of: error)
+                notes = ["the members' data could not be read again after they were stopped: \(error)"]
             }
-            let base = found.parts.first { $0.entries == nil }?.file
-            // The timing says when that was, and what proves it.
-            let meaning = found.time == nil ? found.meaning.map { ": \($0)" } ?? "" : ", the last that is proven to be in time"
-            var resolved = ResolvedTarget(
-                revision: found.revision, snapshot: base.flatMap { snapshots[$0] },
-                words: "revision \(found.revision)\(found.index > 0 ? ", entry \(found.index)" : "")\(meaning)",
-                timing: found.time?.sentences ?? [], sources: found.restored.sources + archives.notes)
-            resolved.isAuthEnabled = found.isAuthEnabled
-            return resolved
         }
+        let report = try result ?? Restore.run(request, disk: builder.disk, progress: builder.progress)
+        if report.revision > options.revision {
+            notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
+        }
+        return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: options.sources + notes)
     }
 
-    /// A manifest that also says whether authentication is enabled: earlier versions did not write that down.
-    func completed(_ manifest: SnapshotManifest) async -> SnapshotManifest {
-        guard manifest.contents.isAuthEnabled == nil, let path = try? SnapshotLocation.parse(manifest.uri).path else {
-            return manifest
-        }
-        var manifest = manifest
-        let disk = self.disk
-        manifest.contents.isAuthEnabled = try? await blocking { try SnapshotInspector.isAuthEnabled(path, disk) }
-        return manifest
-    }
-
-    /// What a member's data that is restored from holds, or kine's table, as a manifest says it; nil where the path is neither.
-    /// All of it is read, and tried on a copy.
-    func readData(at uri: String, _ places: Places, _ report: @escaping Report) async throws -> SnapshotManifest? {
-        let disk = self.disk
-        let cluster = places.cluster.dataDirectory
-        return try await blocking {
-            let location = try SnapshotLocation.parse(uri)
-            guard let data = try MemberData(at: location.path, disk) else { return nil }
-            if data.path.hasPrefix("\(cluster)/"), !data.path.hasPrefix("\(cluster)/removed/") {
-                throw BackupError(
-                    .refused,
-                    "it is the cluster's own data, which a restore moves aside first; once quorum is lost, a restore that "
-                        + "names no source brings back what the members have"
-                )
+    /// Builds the database again, where the staged one is gone or an earlier version began the restore.
+    /// - Returns: Its path.
+    private static func rebuild(_ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder) throws -> String {
+        do {
+            let (database, resolved) = try builder.build(try options.question(uri, builder.disk))
+            if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
+                throw RecoveryError(
+                    .damaged, found.uri, "its image has SHA-256 \(found.sha256), not \(expected) as in the plan")
             }
-            let request = RestoreRequest(from: [data.path], to: "\(cluster)/.target")
-            let found = try Restore.resolve(request, disk: disk, progress: Self.progress(report))
-            let database = try disk.stat(data.isTable ? data.path : "\(data.path)/member/snap/db")
-            let labels = SnapshotLabels(
-                cluster: "", clusterID: data.isTable ? "" : LogIdentity.clusterID(ofData: data.path, disk) ?? "", member: "",
-                takenAt: try database?.modified ?? disk.stat(data.path)?.modified ?? Timestamp(seconds: 0))
-            let contents = SnapshotContents(
-                revision: found.revision, compactRevision: found.compactRevision, raftIndex: found.index, raftTerm: found.term,
-                keys: 0, rows: 0, members: [], isAuthEnabled: found.isAuthEnabled)
-            return SnapshotManifest(
-                name: location.path.split(separator: "/").last.map(String.init) ?? "", uri: location.uri, labels: labels,
-                sizeBytes: database?.size ?? 0, sha256: "", contents: contents, previous: "")
+            guard resolved.revision >= options.revision else {
+                throw RecoveryError(
+                    .unreachable, "",
+                    "the sources now end at revision \(resolved.revision), not at \(options.revision) as planned")
+            }
+            (options.revision, options.sources) = (resolved.revision, resolved.sources)
+            options.lastSeen = max(options.lastSeen, resolved.highestRevision)
+            return database.path
+        } catch let error as RecoveryError where error.code != .disk {
+            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
         }
     }
 
@@ -168,25 +118,20 @@ extension LiveHands {
     }
 }
 
-/// A member's data that a restore is made from: what an earlier restore moved aside, or any data directory; or kine's table,
-/// which is as whole as one.
-private struct MemberData {
-    var path: String
-    /// Whether it is kine's table, which no log of a cluster continues.
-    var isTable = false
-
-    /// Nil where the path is neither.
-    init?(at path: String, _ disk: any Disk) throws(DiskError) {
-        if try KineSource.isOne(path, disk: disk) {
-            self.path = path
-            self.isTable = true
-            return
+extension RestoreOptions {
+    /// The question that leads to the same data, now that the members' data is moved aside.
+    fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuestion {
+        let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
+        var question = TargetQuestion(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        if let uri, self.from == nil {
+            let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
+            if let manifest { question.snapshots = [manifest] } else { question.from = uri }
         }
-        guard try disk.stat(path)?.isDirectory == true else { return nil }
-        var path = path
-        while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
-        // What was moved aside is a member's whole place: its data is in a directory of its own there.
-        self.path = try disk.stat("\(path)/data/member") == nil ? path : "\(path)/data"
+        question.includesLaterWrites = self.lostCluster != nil
+        question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
+        question.aside = self.aside
+        question.allowsDamagedLog = self.allowsDamagedLog
+        return question
     }
 }
 

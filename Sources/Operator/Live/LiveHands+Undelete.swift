@@ -153,16 +153,11 @@ private struct UndeleteWork: Sendable {
             if let found { return found }
             if self.order.target != .latest { try await self.awaitArchive(reaching: source.status.raftIndex) }
         }
-        let (sources, archives) = try await self.backups(of: String(source.status.header.clusterID, radix: 16))
-        self.tell(archives.notes.map { .note($0) })
+        let (sources, backups) = try await self.backups(of: String(source.status.header.clusterID, radix: 16))
         return try await blocking {
-            do {
-                return try Undeletion.fromBackups(
-                    asked, of: source.snapshot, sources: sources, scratch: "\(scratch.path)/then", disk: disk,
-                    progress: progress)
-            } catch {
-                throw archives.cause(of: error)
-            }
+            try Undeletion.fromBackups(
+                asked, of: source.snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
+                progress: progress)
         }
     }
 
@@ -186,36 +181,29 @@ private struct UndeleteWork: Sendable {
     }
 
     /// The snapshots and archives that lead to the moment.
-    private func backups(of clusterID: String) async throws -> (paths: [String], archives: ReadableArchives) {
-        let (disk, places) = (self.disk, self.places)
+    private func backups(of clusterID: String) async throws -> (paths: [String], backups: BackupSource?) {
+        let places = self.places
         let listing = try await self.hands.store(places.backups).list(of: places.snapshotOwner)
+        var backups: BackupSource
         if let from = self.order.from {
             let path = try SnapshotLocation.parse(from).path
-            guard self.order.target != .latest else { return ([path], ReadableArchives()) }
             let known = (listing.snapshots + listing.others).first { (try? SnapshotLocation.parse($0.uri).path) == path }
-            let archives = try await blocking { try ReadableArchives(of: known?.labels.clusterID ?? "", places, disk) }
-            return ([path] + archives.paths, archives)
-        }
-        if self.order.target == .latest {
-            guard let newest = listing.snapshots.last else {
+            guard let known else { return ([path], nil) }
+            backups = places.backupSource([known], current: nil)
+        } else {
+            if self.order.target == .latest, listing.snapshots.isEmpty {
                 throw ActionError(
                     action: "Undelete", reason: "NoSnapshot",
                     message:
                         "there is no snapshot yet; say when the keys were there: --before-delete, --to-revision or --to-time")
             }
-            return ([try SnapshotLocation.parse(newest.uri).path], ReadableArchives())
+            let own = listing.snapshots.filter { self.order.target == .latest || $0.labels.clusterID == clusterID }
+            backups = places.backupSource(own, current: clusterID)
+            backups.results = self.cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
+            backups.skipsDamagedSnapshots = true
         }
-        let own = listing.snapshots.filter { ["", clusterID].contains($0.labels.clusterID) }
-        let paths = try own.map { try SnapshotLocation.parse($0.uri).path }
-        let archives = try await blocking { try ReadableArchives(of: clusterID, places, disk) }
-        let sources = paths + archives.paths
-        guard !sources.isEmpty else {
-            throw ActionError(
-                action: "Undelete", reason: "NotReachable",
-                message: "the cluster's own history does not have \(self.order.target), and there is neither a snapshot nor an "
-                    + "archive of it")
-        }
-        return (sources, archives)
+        backups.replaysArchive = false
+        return ([], backups)
     }
 
     // MARK: Telling

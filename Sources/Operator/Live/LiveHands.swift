@@ -12,8 +12,7 @@ public struct LiveHands: Hands {
     let connector: any EtcdConnector
     let store: @Sendable (BackupPlace) -> any SnapshotStore
     let listings: RemoteListings
-    /// Reads a snapshot file that has no manifest.
-    let examine: @Sendable (String) async throws -> SnapshotManifest
+    let archiveListings: ArchiveListings
     let archives: LogArchives
     let proofs = BackupProofs()
     /// Nil where members' data is not compared.
@@ -35,7 +34,7 @@ public struct LiveHands: Hands {
     /// - Parameter metrics: Nil where members are not to be asked for their figures.
     public init(
         runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupPlace) -> any SnapshotStore,
-        examine: @escaping @Sendable (String) async throws -> SnapshotManifest, archives: LogArchives,
+        archives: LogArchives,
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
         metrics: (any MetricsReader)? = nil
     ) {
@@ -45,7 +44,7 @@ public struct LiveHands: Hands {
         self.connector = connector
         self.store = store
         self.listings = RemoteListings(clock)
-        self.examine = examine
+        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
         self.archives = archives
         self.clock = clock
         self.disk = disk
@@ -85,6 +84,11 @@ extension LiveEyes {
         await self.addClients(places.cluster, &observed)
         await self.observeSnapshots(places, &observed)
         observed.archive = await self.archive(of: cluster, places, observed, beganAt)
+        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots, observed.storeTrouble == nil,
+            let listings = self.archiveListings
+        {
+            observed.archives = await listings.listing(of: places, snapshots, loss: observed.archive?.loss)
+        }
         return observed
     }
 
@@ -126,7 +130,7 @@ extension LiveEyes {
             credentials: self.credentials[member.place.clientURL],
             commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) },
             maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil ? observed.snapshots.flatMap(KeptSnapshots.init) : nil)
+            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil)
         return await self.archives.state(of: cluster.storeKey, following: source)
     }
 
@@ -238,10 +242,12 @@ extension LiveEyes {
 
 extension KeptSnapshots {
     /// Nil where there are none, or one of them cannot be read: it may be the oldest.
-    fileprivate init?(_ listing: SnapshotListing) {
-        guard listing.damaged.isEmpty, let since = listing.snapshots.map(\.labels.takenAt).min() else { return nil }
+    fileprivate init?(_ observed: ObservedCluster, _ status: EtcdClusterStatus) {
+        let results = status.backup.verification?.results(for: []) ?? VerificationResults()
+        let usable = BackupCatalog(StoreContents(snapshots: observed.snapshots?.snapshots ?? []), results).usableSnapshots
+        guard observed.snapshots?.damaged.isEmpty == true, let since = usable.map(\.labels.takenAt).min() else { return nil }
         var oldest: [UInt64: UInt64] = [:]
-        for snapshot in listing.snapshots {
+        for snapshot in usable {
             guard let id = UInt64(snapshot.labels.clusterID, radix: 16) else { return nil }
             oldest[id] = min(oldest[id] ?? .max, snapshot.contents.raftIndex)
         }

@@ -38,15 +38,12 @@ extension ModelCluster {
             for manifest in manifests { try self.remove(manifest, action) }
         case .clearRemoved(let data):
             self.removed.removeAll { data.contains($0) }
-        case .verifySnapshot(let uri):
-            guard let manifest = self.snapshots.first(where: { $0.uri == uri }) else {
-                throw ActionError(action: action.name, reason: "BadSnapshot", message: "\(uri): no such snapshot")
-            }
-            return .snapshot(manifest)
+        case .discardStagedData:
+            break
         case .proveSnapshot(let manifest, let level, let order):
             self.prove(manifest, level, order, now)
         case .resolveTarget(let question):
-            return .resolved(try self.resolve(question))
+            return .resolved(self.resolve(question))
         case .restore(let member, let uri, let options):
             try self.restore(member, uri, options)
         case .deleteData:
@@ -363,75 +360,6 @@ extension ModelCluster {
         return manifest
     }
 
-    private mutating func restore(_ member: String, _ uri: String?, _ options: RestoreOptions) throws(ActionError) {
-        guard var node = self[node: member], node.pid == nil, node.data == .empty else {
-            throw ActionError(action: "Restore", reason: "Refused", message: "\(member) has no place, runs, or has data")
-        }
-        let (revision, compacted) = try self.source(uri, options)
-        self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
-        self[node: member] = node
-        guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
-        self.agreements[index].revision = revision
-        self.agreements[index].compacted = compacted
-        let hasUsers = self.snapshots.first { $0.uri == uri }?.contents.isAuthEnabled == true
-        self.agreements[index].users = hasUsers ? .butRoot : .off
-    }
-
-    /// The revision that a restore reaches, and the one up to which history is gone.
-    private func source(_ uri: String?, _ options: RestoreOptions) throws(ActionError) -> (Int64, Int64) {
-        if let agreement = self.agreement(aside: options.aside) { return (agreement.revision, agreement.compacted) }
-        guard let uri else {
-            guard let lost = options.lostCluster, !lost.survivors.isEmpty, let agreement = self.agreement(lost.id) else {
-                throw ActionError(action: "Restore", reason: "SnapshotNotFound", message: "there is nothing to restore from")
-            }
-            return (self.reach(options.target, from: agreement.revision), agreement.compacted)
-        }
-        guard let manifest = self.snapshots.first(where: { $0.uri == uri }), options.sha256 == manifest.sha256 else {
-            throw ActionError(action: "Restore", reason: "BadSnapshot", message: "\(uri): no such snapshot")
-        }
-        let revision = self.reach(options.target, from: manifest.contents.revision)
-        return (options.target == .latest ? revision : max(1, revision), manifest.contents.compactRevision)
-    }
-
-    /// - Parameter id: When empty, the cluster of the surviving members is meant.
-    private func agreement(_ id: String) -> Agreement? {
-        id.isEmpty ? self.agreements.last : self.agreements.first { String($0.id, radix: 16) == id }
-    }
-
-    /// The cluster whose data was moved aside to these paths.
-    private func agreement(aside: [String]) -> Agreement? {
-        let id = aside.first { path in self.removed.contains { $0.path == path } }.flatMap { self.removedClusters[$0] }
-        return id.flatMap { id in self.agreements.first { $0.id == id } }
-    }
-
-    /// The model keeps no keys and no times, so every target but a revision means the newest.
-    private func reach(_ target: RestoreTarget, from newest: Int64) -> Int64 {
-        if case .revision(let revision) = target { return revision }
-        return newest
-    }
-
-    private func resolve(_ question: TargetQuestion) throws(ActionError) -> ResolvedTarget {
-        if let agreement = self.agreement(aside: question.aside) {
-            return ResolvedTarget(
-                revision: agreement.revision, snapshot: nil, words: "revision \(agreement.revision)", sources: question.aside)
-        }
-        if question.snapshots.isEmpty, !question.logs.isEmpty, let agreement = self.agreement(question.clusterID) {
-            let revision = self.reach(question.target, from: agreement.revision)
-            return ResolvedTarget(revision: revision, snapshot: nil, words: "revision \(revision)")
-        }
-        let known = self.snapshots.filter { question.snapshots.contains($0.uri) }
-        guard let newest = known.last else {
-            throw ActionError(action: "ResolveTarget", reason: "NotReachable", message: "there is no such snapshot")
-        }
-        let revision = self.reach(question.target, from: newest.contents.revision)
-        let base = known.last { $0.contents.revision <= revision } ?? known[0]
-        guard revision >= base.contents.compactRevision else {
-            throw ActionError(action: "ResolveTarget", reason: "NotReachable", message: "revision \(revision) was compacted")
-        }
-        var resolved = ResolvedTarget(revision: revision, snapshot: base.uri, words: "revision \(revision)")
-        resolved.isAuthEnabled = base.contents.isAuthEnabled ?? false
-        return resolved
-    }
 }
 
 extension Action {

@@ -94,6 +94,8 @@ public struct ModelCluster: Sendable, Hashable {
     public var proof = ProofObservation.idle
     public var damagedSnapshots: Set<String> = []
     public var proofObstacle: String?
+    /// Whether the database that was built for a restore is gone when the restore needs it.
+    public var losesStagedData = false
     public var authorities: [AuthorityStatus] = []
     /// Why the password of root that the spec names cannot be used.
     public var passwordFailure: String?

@@ -68,6 +68,13 @@ struct OpenedPoint {
     init(_ point: DiffPoint, scratch: String, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
         self.point = point
         self.disk = disk
+        if try BackupSource.isStore(point.path, disk: disk) {
+            let target = point.revision.map { RestoreTarget.revision($0) } ?? .latest
+            let request = RestoreRequest(from: [point.path], to: "\(scratch)/store", target: target)
+            let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
+            (self.file, self.revision) = (file, report.revision)
+            return
+        }
         let evidence = try RestoreEvidence([point.path], disk: disk, progress: progress)
         let newest = evidence.databases.max { ($0.index, $0.revision) < ($1.index, $1.revision) }
         if let newest, let wanted = point.revision, wanted <= newest.revision, wanted >= newest.compactRevision {

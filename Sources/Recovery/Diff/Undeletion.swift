@@ -94,21 +94,20 @@ public struct Undeletion: Sendable {
     /// Restores the moment in a directory from backups and logs, and compares the cluster with it.
     /// - Parameters:
     ///   - snapshot: The cluster as it is now.
-    ///   - sources: As a restore takes them.
+    ///   - sources: As a restore takes them, with `backups`.
     ///   - scratch: Made, and the caller's to remove once nothing is brought back any more.
     public static func fromBackups(
-        _ question: Question, of snapshot: String, sources: [String], scratch: String, disk: any Disk,
-        progress: ProgressReport? = nil
+        _ question: Question, of snapshot: String, sources: [String], backups: BackupSource? = nil, scratch: String,
+        disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Undeletion {
         let now = try OpenedPoint(DiffPoint(snapshot), scratch: "", disk: disk, progress: progress)
-        let request = RestoreRequest(from: sources, to: scratch, target: question.target)
+        var request = RestoreRequest(from: sources, to: scratch, target: question.target)
+        request.backups = backups
         let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
         let old = OpenedPoint(file, revision: report.revision, disk: disk)
         let reasons =
             [report.meaning].compactMap(\.self) + (report.time?.sentences ?? [])
-            + report.parts.map {
-                "\($0.file): \($0.what)"
-            }
+            + report.parts.map { "\($0.file): \($0.what)" } + report.omitted
         return try Undeletion(question, from: old, to: now, reasons, progress: progress)
     }
 

@@ -15,9 +15,11 @@ public enum SnapshotTrial {
     /// Reads the whole file, as `quorate verify` does, and compares it with its manifest.
     /// - Parameter path: The snapshot's, for this disk.
     /// - Throws: An error of code `damaged` where the snapshot is. Every other says that nothing is proven.
-    public static func check(_ manifest: SnapshotManifest, at path: String, disk: any Disk) throws(RecoveryError) {
-        try self.checkHash(manifest, path, disk)
-        let verdict = try Verify.run(path, disk: disk)
+    public static func check(
+        _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
+    ) throws(RecoveryError) {
+        if !manifest.sha256.isEmpty { try self.checkHash(manifest, path, disk) }
+        let verdict = try Verify.run(path, disk: disk, progress: progress)
         if let damage = verdict.findings.first(where: \.isDamage) {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
         }
@@ -59,10 +61,12 @@ public enum SnapshotTrial {
     }
 
     /// Reads the whole file, and compares its size and hash with the manifest: a file may be sound, and another one.
-    private static func checkHash(_ manifest: SnapshotManifest, _ path: String, _ disk: any Disk) throws(RecoveryError) {
+    static func checkHash(
+        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, progress: ((Int64, Int64) -> Void)? = nil
+    ) throws(RecoveryError) {
         let (size, hash): (Int64, String)
         do throws(BackupError) {
-            (size, hash) = try SavedSnapshot.verify(path, disk)
+            (size, hash) = try SavedSnapshot.verify(path, disk, progress: progress)
         } catch {
             var trouble = RecoveryError(error)
             // Nothing but damage proves anything.

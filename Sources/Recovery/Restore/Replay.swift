@@ -29,6 +29,8 @@ struct Replay {
         var term: UInt64 = 0
         /// Of the last request that had one.
         var requestID: UInt64 = 0
+        /// The last entry that made a revision; 0 where there was none.
+        var lastWrite: UInt64 = 0
         /// Whether an entry beyond the goal was met.
         var isStopped = false
     }
@@ -40,7 +42,7 @@ struct Replay {
         while true {
             if case .index(let index) = self.goal, stream.next > index { break }
             guard let entry = try stream.nextEntry() else { break }
-            let content = try? EntryContent(entry)
+            let (content, before) = (try? EntryContent(entry), self.replayer.revision)
             if case .revision(let revision) = self.goal, self.replayer.revision >= revision, content?.mayWrite ?? true {
                 try self.replayer.commit()
                 pending = 0
@@ -55,6 +57,7 @@ struct Replay {
             }
             outcome.index = entry.index
             outcome.term = entry.term
+            if self.replayer.revision > before { outcome.lastWrite = entry.index }
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
             pending += 1
             if pending >= Self.batch {

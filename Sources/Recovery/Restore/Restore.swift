@@ -1,7 +1,8 @@
+internal import Backups
 internal import Domain
 public import Platform
 
-/// Makes a data directory that etcd boots from as a new cluster, from a snapshot or from the remains of members.
+/// Makes a data directory that etcd boots from as a new cluster, from backups or from the remains of members.
 ///
 /// It begins with the newest database at or before the target, applies the entries of the chosen log after it, as a member
 /// would, and then makes it the first state of a new cluster: new members, new ids, a new log. It writes nothing into its
@@ -22,16 +23,36 @@ public enum Restore {
         try self.work(request, disk, progress) { work throws(RecoveryError) in try work.tryOut() }
     }
 
-    /// Restores the data alone, to look at it. It stays below the data directory's temporary name, for the caller to remove.
-    static func materialize(
+    /// Restores the data alone, as a database that a later restore can start from. It stays below the data directory's
+    /// temporary name, for the caller to remove.
+    public static func materialize(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
         try self.work(request, disk, progress) { work throws(RecoveryError) in try work.materialize() }
     }
 
-    /// Where the source is kine's table, makes a database of it first, which goes when the work is done.
+    /// Where the sources include backups, the catalog chooses the files first.
     private static func work<Value>(
         _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?,
+        _ body: (inout RestoreWork) throws(RecoveryError) -> Value
+    ) throws(RecoveryError) -> Value {
+        // Refuses a directory that is in use before any backup is read.
+        _ = try DataDirectoryWriter(request.dataDirectory, disk: disk)
+        guard var restore = try CatalogRestore(request, disk: disk, progress: progress) else {
+            return try self.work(onFiles: request, disk, progress, body)
+        }
+        return try restore.run { request, disk throws(RecoveryError) in
+            try self.work(onFiles: request, disk, progress, body)
+        } findDeletion: { request, disk throws(RecoveryError) in
+            let (evidence, plan, writer) = try self.examine(request, disk, progress)
+            defer { try? writer.abandon() }
+            return try self.deletion(evidence, plan, writer, disk, progress) ?? 0
+        }
+    }
+
+    /// Where the source is kine's table, makes a database of it first, which goes when the work is done.
+    private static func work<Value>(
+        onFiles request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?,
         _ body: (inout RestoreWork) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
         guard let table = try KineSource(request, disk: disk, progress: progress) else {
@@ -53,24 +74,39 @@ public enum Restore {
     private static func prepare(
         _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) -> RestoreWork {
-        guard !request.sources.isEmpty else {
+        var (evidence, plan, writer) = try self.examine(request, disk, progress)
+        if case .beforeDelete(let text) = request.target,
+            let deleted = try self.deletion(evidence, plan, writer, disk, progress)
+        {
+            plan.mean("\(KeyText.printable(KeyText.bytes(text))) was deleted last by revision \(deleted)")
+            try plan.choose(.revision(deleted - 1), evidence)
+        }
+        try writer.begin()
+        return RestoreWork(request: request, evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
+    }
+
+    private static func examine(
+        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) -> (RestoreEvidence, RestorePlan, DataDirectoryWriter) {
+        guard !request.sources.isEmpty || request.chosen != nil else {
             throw RecoveryError(.notFound, "", "there is nothing to restore from")
         }
         let writer = try DataDirectoryWriter(request.dataDirectory, disk: disk)
-        let evidence = try RestoreEvidence(request.sources, disk: disk, progress: progress)
+        let evidence = try RestoreEvidence(request.sources, backups: request.chosen?.path, disk: disk, progress: progress)
         try evidence.checkCluster(request)
         try evidence.checkLogs()
-        var plan = try RestorePlan(request, evidence)
+        return (evidence, try RestorePlan(request, evidence), writer)
+    }
+
+    /// The revision that deleted the key of the target last; nil for any other target.
+    private static func deletion(
+        _ evidence: RestoreEvidence, _ plan: RestorePlan, _ writer: DataDirectoryWriter, _ disk: any Disk,
+        _ progress: ProgressReport?
+    ) throws(RecoveryError) -> Int64? {
+        guard case .beforeDelete(let text) = plan.request.target else { return nil }
+        if let known = plan.request.deletedAt { return known }
         try writer.begin()
-        if case .beforeDelete(let text) = request.target {
-            let key = KeyText.bytes(text)
-            let search = DeletionSearch(evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
-            let deleted = try search.revision(of: key)
-            plan.mean("\(KeyText.printable(key)) was deleted last by revision \(deleted)")
-            try plan.choose(.revision(deleted - 1), evidence)
-            try writer.begin()
-        }
-        return RestoreWork(
-            request: request, evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
+        let search = DeletionSearch(evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
+        return try search.revision(of: KeyText.bytes(text))
     }
 }

@@ -2,7 +2,6 @@ internal import Backups
 internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
-internal import YAML
 
 /// The facts about the sources of a restore that are needed to choose among them.
 struct RestoreEvidence {
@@ -25,92 +24,48 @@ struct RestoreEvidence {
 
     /// Times at which entries were seen, from archives.
     var marks: [TimeMark] = []
-    /// Files of a backup store that are left out, because they belong to another cluster.
-    var leftOut: [String] = []
-
-    init(_ paths: [String], disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
-        var chains: [String] = []
-        for path in paths {
-            let (found, isChain) = try RecoverySource.expand(path, disk: disk)
-            if isChain { chains += found } else { for path in found { try self.add(path, disk, progress) } }
-        }
-        // The sources that were named determine the cluster; without them the newest snapshot does.
-        if !chains.isEmpty { try self.add(chain: chains, disk, progress) }
-    }
-
-    /// Adds the archives and snapshots of one cluster from a backup store, which may have several: each restore begins one.
-    private mutating func add(chain paths: [String], _ disk: any Disk, _ progress: ProgressReport?) throws(RecoveryError) {
-        var sources: [RecoverySource] = []
-        for path in paths { sources.append(try RecoverySource.open(path, disk: disk)) }
-        var archives: [(path: String, id: String, written: Timestamp)] = []
-        for source in sources where source.log != nil {
-            // `CLUSTERID-INDEX`
-            let name = source.path.split(separator: "/").last ?? ""
-            let written = try RecoveryError.onDisk { () throws(DiskError) -> Timestamp in
-                var written = Timestamp(seconds: 0)
-                for file in try disk.list(source.path) {
-                    if let info = try disk.stat("\(source.path)/\(file)") { written = max(written, info.modified) }
-                }
-                return written
-            }
-            archives.append((source.path, String(name.prefix { $0 != "-" }), written))
-        }
-        let snapshots = sources.filter { $0.log == nil }
-        let labelled = snapshots.max { Self.modified($0) < Self.modified($1) }
-        let wanted =
-            self.clusters.first.map { hexadecimal($0.id) } ?? archives.max { $0.written < $1.written }?.id
-            ?? labelled.flatMap { Self.manifestCluster(of: $0.path, disk) }
-        for archive in archives {
-            if archive.id == wanted { try self.add(archive.path, disk, progress) } else { self.leftOut.append(archive.path) }
-        }
-        for source in snapshots {
-            if let wanted, let id = Self.manifestCluster(of: source.path, disk), id != wanted {
-                self.leftOut.append(source.path)
-                continue
-            }
-            try self.add(source.path, disk, progress)
-            self.optional.insert(source.path)
-        }
-        self.dropForeignSnapshots()
-    }
-
-    private static func modified(_ source: RecoverySource) -> Timestamp {
-        source.database?.modified ?? Timestamp(seconds: 0)
-    }
-
-    /// The cluster that a snapshot's manifest names; nil where there is none that can be read.
-    private static func manifestCluster(of snapshot: String, _ disk: any Disk) -> String? {
-        let path = String(snapshot.dropLast(".snapshot".count)) + ".manifest.json"
-        guard let file = try? disk.open(path, .read) else { return nil }
-        defer { try? file.close() }
-        guard let bytes = try? file.read(at: 0, count: 1 << 20), let node = try? Node.read(json: bytes),
-            let id = node["clusterID"]?.string, !id.isEmpty
-        else { return nil }
-        return id
-    }
-
+    /// The sources that the catalog chose, by index. Their modification times say nothing: the store may be a copy.
+    private(set) var cataloged: Set<Int> = []
     /// Members that entries of the logs are about.
     private var joined: Set<UInt64> = []
-    /// Snapshots of a backup store. Those of another cluster are left out; other sources of another cluster are refused.
-    private var optional: Set<String> = []
 
-    private mutating func dropForeignSnapshots() {
-        let optional = self.databases.filter { self.optional.contains($0.file.path) }
-        var known = self.knownMembers()
-        // Without any other source, the newest snapshot determines the cluster.
-        if known.isEmpty, let newest = optional.max(by: { $0.file.modified < $1.file.modified }) {
-            known = Set(newest.members)
+    /// - Parameter backups: Files of a backup store, which were verified.
+    init(
+        _ paths: [String], backups: RecoveryPath? = nil, disk: any Disk, progress: ProgressReport?
+    ) throws(RecoveryError) {
+        if let snapshot = backups?.snapshot {
+            if !snapshot.sha256.isEmpty || backups?.segments.isEmpty == false { self.cataloged.insert(self.sources.count) }
+            try self.add(try RecoverySource.open(try snapshot.path, disk: disk), disk, progress)
+            // Another database must not silently take its place.
+            if let finding = self.unreadable.first {
+                throw RecoveryError(.damaged, try snapshot.path, at: finding.offset, finding.what)
+            }
         }
-        for database in optional where !database.members.isEmpty && known.isDisjoint(with: database.members) {
-            self.databases.removeAll { $0.file.path == database.file.path }
-            self.leftOut.append(database.file.path)
+        var segments = (backups?.segments ?? [])[...]
+        while let directory = segments.first?.directory {
+            let part = segments.prefix { $0.directory == directory }
+            segments = segments.dropFirst(part.count)
+            self.cataloged.insert(self.sources.count)
+            let names = part.filter { $0.last > $0.after || $0.damage == nil }.map(\.name)
+            try self.add(RecoverySource(archive: directory), segments: names, disk, progress)
         }
+        for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
+    }
+
+    /// The ids of the members that a segment mentions.
+    static func members(in segment: SegmentSummary, disk: any Disk) throws(RecoveryError) -> Set<UInt64> {
+        var evidence = try RestoreEvidence([], disk: disk, progress: nil)
+        try evidence.add(RecoverySource(archive: segment.directory), segments: [segment.name], disk, nil)
+        return evidence.loggedMembers()
     }
 
     /// Ids of members that logs, and databases beside logs, name.
-    private func knownMembers() -> Set<UInt64> {
+    func knownMembers() -> Set<UInt64> {
         var known = self.loggedMembers()
-        for database in self.databases where self.sources[database.source].log != nil { known.formUnion(database.members) }
+        for database in self.databases
+        where self.sources[database.source].log != nil || self.cataloged.contains(database.source) {
+            known.formUnion(database.members)
+        }
         return known
     }
 
@@ -125,8 +80,10 @@ struct RestoreEvidence {
         return known
     }
 
-    private mutating func add(_ path: String, _ disk: any Disk, _ progress: ProgressReport?) throws(RecoveryError) {
-        let source = try RecoverySource.open(path, disk: disk)
+    /// - Parameter segments: The segments of its log to read; nil for all.
+    private mutating func add(
+        _ source: RecoverySource, segments: [String]? = nil, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) {
         let place = self.sources.count
         self.sources.append(source)
         for file in [source.database].compactMap(\.self) + source.received {
@@ -143,10 +100,15 @@ struct RestoreEvidence {
         }
         guard let directory = source.log else { return }
         var members = LoggedMembers()
-        let facts = try LogWalk.run(directory, disk: disk, progress: progress) { entry, _, _ in
+        var facts = try LogWalk.run(directory, segments: segments, disk: disk, progress: progress) { entry, _, _ in
             members.add(entry, isAboutMembers: entry.kind == .confChange)
             guard entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) else { return }
             self.joined.insert(change.nodeID)
+        }
+        // The catalog has decided what damage to its segments means.
+        if segments != nil {
+            for place in facts.findings.indices { facts.findings[place].isDamage = false }
+            for place in facts.stretches.indices { facts.stretches[place].damage = nil }
         }
         let snaps = try source.snap.map { path throws(RecoveryError) in try SnapWalk.run(path, disk: disk).snaps } ?? []
         for look in self.databases.indices where self.databases[look].source == place {
@@ -156,15 +118,28 @@ struct RestoreEvidence {
         self.logFacts.append(facts)
         for var stretch in facts.stretches {
             if source.kind == .archive { stretch.commit = stretch.lastIndex }
+
             self.logs.append(Log(source: place, facts: facts, stretch: stretch))
         }
-        guard source.kind == .archive else { return }
+        if source.kind == .archive { try self.addMarks(of: facts, isCataloged: segments != nil, disk) }
+    }
+
+    private mutating func addMarks(of facts: LogFacts, isCataloged: Bool, _ disk: any Disk) throws(RecoveryError) {
         for segment in facts.segments {
             do throws(BackupError) {
-                self.marks += try ArchiveDirectory(directory, disk: disk).times(of: "\(segment.name)")
+                let marks = try ArchiveDirectory(facts.directory, disk: disk).times(of: "\(segment.name)")
+                self.marks += marks
+                // An entry is marked once it is durable, so a log that ends before its last mark is damaged, not torn.
+                guard !isCataloged, let marked = marks.last?.index, marked > facts.lastIndex, let last = self.logs.indices.last,
+                    self.logs[last].facts.directory == facts.directory, self.logs[last].stretch.damage == nil
+                else { continue }
+                self.logs[last].stretch.damage = Finding(
+                    segment.path, at: segment.usedBytes, "it ends at entry \(facts.lastIndex), but held entries up to \(marked)"
+                )
             } catch {
+                if isCataloged, error.code != .unavailable { continue }
                 guard RecoveryError(error).code != .disk else { throw RecoveryError(error) }
-                self.unreadable.append(Finding(directory, at: 0, error.message))
+                self.unreadable.append(Finding(facts.directory, at: 0, error.message))
             }
         }
     }
@@ -200,6 +175,8 @@ struct RestoreEvidence {
         for database in self.databases where !database.members.isEmpty {
             // A database beside a log must belong to the cluster of that log.
             let known = self.sources[database.source].log == nil ? all : logged
+            // The catalog has matched it, and a part of an archive need not mention any member of the snapshot.
+            if database.source == 0, request.chosen?.path.snapshot != nil { continue }
             guard !known.isEmpty, known.isDisjoint(with: database.members + database.removedMembers) else { continue }
             let members = database.members.map { hexadecimal($0) }.joined(separator: ", ")
             throw RecoveryError(

@@ -78,7 +78,7 @@ struct RestorePlan {
                 self.notes.append("\(finding.file): at byte \(finding.offset): \(finding.what)")
             }
         }
-        for path in evidence.leftOut { self.notes.append("\(path) is of another cluster, and left out") }
+        self.notes += self.request.chosen?.notes ?? []
         for finding in evidence.unreadable {
             self.notes.append("\(finding.file): at byte \(finding.offset): \(finding.what)")
         }
@@ -158,7 +158,13 @@ struct RestorePlan {
     /// Every proof of a time among the sources.
     func bounds(_ evidence: RestoreEvidence) -> [TimeChoice.Bound] {
         var bounds: [TimeChoice.Bound] = []
-        for log in evidence.logs {
+        if let path = self.request.chosen?.path, let snapshot = path.snapshot, let time = path.snapshotTime,
+            evidence.cataloged.contains(0)
+        {
+            let what = time == snapshot.labels.takenAt ? "the snapshot \(snapshot.name) was taken" : "the archive saw it"
+            bounds.append(.init(index: snapshot.contents.raftIndex, time: time, evidence: what))
+        }
+        for log in evidence.logs where !evidence.cataloged.contains(log.source) {
             let segments = log.facts.segments
             for place in log.stretch.segments {
                 // An entry that a later segment replaces was not final before that segment was written.
@@ -173,14 +179,16 @@ struct RestorePlan {
                 )
             }
         }
-        for database in evidence.databases {
+        for database in evidence.databases where !evidence.cataloged.contains(database.source) {
             let term = self.term(at: database.index)
             guard database.index > 0, database.term == 0 || term == nil || term == database.term else { continue }
             bounds.append(
                 .init(
                     index: database.index, time: database.file.modified, evidence: "\(database.file.path) was last written to"))
         }
-        for mark in self.request.timeMarks + evidence.marks {
+        // Marks of entries that are lost say nothing about what is restored.
+        let last = max(self.entries?.upperBound ?? 0, evidence.databases.map(\.index).max() ?? 0)
+        for mark in self.request.timeMarks + evidence.marks.filter({ $0.index <= last }) {
             bounds.append(.init(index: mark.index, time: mark.time, evidence: "the archive saw it", isRepeatable: true))
         }
         return bounds

@@ -1,3 +1,4 @@
+public import Backups
 public import Domain
 public import Platform
 public import YAML
@@ -52,6 +53,15 @@ public struct RestoreReport: Sendable, Hashable {
     /// Of the database before it is moved on.
     public var revision: Int64 = 0
     public var compactRevision: Int64 = 0
+    /// The recovery point: a time by which `revision` had been written. Nil if no source records one.
+    public var writtenBy: Timestamp?
+    /// The highest revision that the sources hold or imply. Set only where no new cluster is made.
+    public var highestRevision: Int64 = 0
+    /// The timeline and the snapshot that the catalog chose; nil if the sources had no backups.
+    public var clusterOfBackups: String?
+    public var snapshot: SnapshotManifest?
+    /// Those of the losses that the target does not ask for: backups that are damaged or were left out.
+    public var omitted: [String] = []
     /// HashKV at `revision`; nil where it was not computed.
     public var hashKV: UInt32?
     /// Whether etcd asks everybody for a user who comes to what was restored.
@@ -116,6 +126,7 @@ public struct RestoreReport: Sendable, Hashable {
         if let unconfirmed { node["unconfirmedEntries"] = Self.range(unconfirmed) }
         if let leftOut { node["leftOutEntries"] = Self.range(leftOut) }
         if let time { node["time"] = time.node }
+        if let writtenBy { node["writtenBy"] = .string(writtenBy.description) }
         return .mapping(node)
     }
 

@@ -4,8 +4,10 @@ internal import Platform
 
 /// What to restore, from which sources, and into which cluster.
 public struct RestoreRequest: Sendable, Hashable {
-    /// Paths of snapshots, databases, data directories and logs, in no particular order.
+    /// Paths of snapshots, databases, data directories, logs and backup stores, in no particular order.
     public var sources: [String]
+    /// Backups that the caller has listed already, to be used with the sources.
+    public var backups: BackupSource?
     /// The data directory to make: absent, or empty.
     public var dataDirectory: String
     public var target: RestoreTarget
@@ -23,8 +25,12 @@ public struct RestoreRequest: Sendable, Hashable {
     public var skipsHashCheck = false
     /// Uses sources of different clusters as if they were of one.
     public var allowsForeignSources = false
-    /// Uses a damaged log up to the damage.
+    /// Uses a damaged log, or an archive with a gap, up to the damage.
     public var allowsDamagedLog = false
+    /// What the catalog chose of the backups.
+    var chosen: ChosenBackups?
+    /// For a target before a deletion: its revision, if that is known already.
+    var deletedAt: Int64?
 
     public init(
         from sources: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),

@@ -15,6 +15,8 @@ struct RestoreWork {
     /// What the database was made of that the sources are.
     var table: KineSource?
     private var report: RestoreReport
+    /// The entry that made the restored revision, or a later one.
+    private var lastWrite: UInt64 = 0
 
     init(
         request: RestoreRequest, evidence: RestoreEvidence, plan: RestorePlan, writer: DataDirectoryWriter, disk: any Disk,
@@ -57,6 +59,7 @@ struct RestoreWork {
     /// Makes the database, and reports on it.
     mutating func materialize() throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
         try self.survey(try self.makeDatabase())
+        self.report.highestRevision = self.report.revision + RevisionBump.ahead(self.bumpEvidence)
         self.report.choices = self.plan.choices
         self.report.notes = self.plan.notes + self.report.notes
         self.report.meaning = self.plan.meaning
@@ -68,11 +71,35 @@ struct RestoreWork {
     /// Makes the database up to the target.
     /// - Returns: HashKV, where it is known already.
     private mutating func makeDatabase() throws(RecoveryError) -> UInt32? {
+        try self.checkGap()
+        let hash: UInt32?
         switch self.plan.base {
         case .unreachable(let what): throw RecoveryError(.unreachable, "", what)
-        case .rewind(let index): return try self.rewind(self.evidence.databases[index])
-        case .replay(let index): return try self.replay(from: index.map { self.evidence.databases[$0] })
+        case .rewind(let index): hash = try self.rewind(self.evidence.databases[index])
+        case .replay(let index): hash = try self.replay(from: index.map { self.evidence.databases[$0] })
         }
+        let bounds = self.plan.bounds(self.evidence).filter { $0.index >= self.lastWrite }
+        self.report.writtenBy = bounds.map(\.time).min()
+        self.report.clusterOfBackups = self.request.chosen?.path.clusterID
+        self.report.snapshot = self.request.chosen?.path.snapshot
+        return hash
+    }
+
+    /// Refuses to end at a gap in the backups, unless other sources have the missing entries or the request allows it.
+    private mutating func checkGap() throws(RecoveryError) {
+        guard let chosen = self.request.chosen else { return }
+        self.report.losses += chosen.losses
+        self.report.omitted = chosen.losses
+        guard let gap = chosen.path.gap else { return }
+        let reached = max(self.plan.entries?.upperBound ?? 0, self.evidence.databases.map(\.index).max() ?? 0)
+        let isBridged = !self.request.sources.isEmpty && reached > gap.after && reached >= chosen.lastKnownEntry
+        guard !isBridged || gap.cause == .lostTimes else { return self.report.notes.append(gap.message) }
+        guard chosen.acceptsGap else {
+            try self.writer.abandon()
+            throw RecoveryError(gap)
+        }
+        self.report.losses.append(gap.message)
+        self.report.omitted.append(gap.message)
     }
 
     /// Checks a database and copies it.
@@ -99,6 +126,7 @@ struct RestoreWork {
         self.report.revision = facts.revision
         self.report.compactRevision = facts.compactRevision
         self.report.index = facts.consistentIndex
+        self.lastWrite = facts.consistentIndex
         self.report.term = facts.term
         self.report.isAuthEnabled = facts.isAuthEnabled
         return facts
@@ -136,6 +164,7 @@ struct RestoreWork {
             try self.plan.checkDamage(self.evidence)
             if replayer.revision < revision { return try self.rewindInstead(revision) }
         }
+        self.lastWrite = max(self.lastWrite, outcome.lastWrite)
         self.report.notes += staleRevokes.notes
         self.describe(stream, outcome, entries.upperBound, commit: log.commit)
         try self.describeTime(log, outcome.requestID, last: entries.upperBound)
@@ -147,6 +176,7 @@ struct RestoreWork {
         try self.plan.choose(.revision(revision), self.evidence, alone: true)
         try self.writer.begin()
         self.report.parts = []
+        self.lastWrite = 0
         guard case .rewind(let index) = self.plan.base else {
             guard case .replay(let index?) = self.plan.base else {
                 throw RecoveryError(.unreachable, "", "revision \(revision) is not reached by any source")
@@ -222,10 +252,9 @@ struct RestoreWork {
     /// Leases that the logs say were granted, with their TTL.
     private func grants() throws(RecoveryError) -> [Int64: Int64] {
         var grants: [Int64: Int64] = [:]
-        for source in self.evidence.sources {
-            guard let log = source.log else { continue }
+        for log in self.evidence.logFacts {
             _ = try LogWalk.run(
-                log, disk: self.disk,
+                log.directory, segments: log.segments.map { "\($0.name)" }, disk: self.disk,
                 visit: { entry, _, _ in
                     guard case .request(let request)? = try? EntryContent(entry),
                         case .leaseGrant(let grant) = request.operation
@@ -261,13 +290,17 @@ struct RestoreWork {
         return DatabaseFile(path: path, imageSize: info.size, hasHash: false, modified: info.modified)
     }
 
-    private mutating func becomeNewCluster(_ identity: ClusterIdentity, _ hash: UInt32?) throws(RecoveryError) {
-        try self.survey(hash)
+    private var bumpEvidence: RevisionBump.Evidence {
         let last = self.plan.entries?.upperBound ?? 0
-        let bumpEvidence = RevisionBump.Evidence(
+        return RevisionBump.Evidence(
             restored: self.report.revision,
             highestSeen: max(self.request.lastSeen, self.evidence.databases.map(\.revision).max() ?? 0),
             entriesAfter: last > self.report.index ? last - self.report.index : 0, hasMajority: self.evidence.hasMajority)
+    }
+
+    private mutating func becomeNewCluster(_ identity: ClusterIdentity, _ hash: UInt32?) throws(RecoveryError) {
+        try self.survey(hash)
+        let bumpEvidence = self.bumpEvidence
         self.report.bump = RevisionBump.amount(self.request.bump, bumpEvidence)
         self.report.bumpReason = Self.reason(self.request.bump, bumpEvidence)
         self.report.isMarkedCompacted = self.request.marksCompacted && self.report.bump > 0

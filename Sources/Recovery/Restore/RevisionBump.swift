@@ -38,9 +38,14 @@ public enum RevisionBump {
             return 0
         }
         let margin = evidence.hasMajority ? self.marginWithMajority : self.marginWithoutMajority
-        let ahead = max(0, evidence.highestSeen - evidence.restored)
-        let implied = Int64(clamping: evidence.entriesAfter)
-        let (sum, overflow) = ahead.addingReportingOverflow(implied)
-        return overflow || sum > Int64.max / 4 ? Int64.max / 4 : sum + margin
+        let ahead = self.ahead(evidence)
+        return ahead == Int64.max / 4 ? ahead : ahead + margin
+    }
+
+    /// How far the highest revision that is known or implied lies beyond the restored one.
+    static func ahead(_ evidence: Evidence) -> Int64 {
+        let (sum, overflow) = max(0, evidence.highestSeen - evidence.restored)
+            .addingReportingOverflow(Int64(clamping: evidence.entriesAfter))
+        return overflow ? Int64.max / 4 : min(sum, Int64.max / 4)
     }
 }

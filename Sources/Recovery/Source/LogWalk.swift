@@ -13,14 +13,16 @@ struct LogWalk {
     /// Why the next entry begins a stretch, where it does.
     private var isBroken = true
 
-    /// - Parameter visit: Called with every entry in the order they were written, those included that others replace.
+    /// - Parameters:
+    ///   - segments: The names of the segments to read; nil for all.
+    ///   - visit: Called with every entry in the order they were written, those included that others replace.
     static func run(
-        _ directory: String, disk: any Disk, progress: ProgressReport? = nil,
+        _ directory: String, segments: [String]? = nil, disk: any Disk, progress: ProgressReport? = nil,
         visit: SourceFacts.EntryVisitor = { _, _, _ in }
     ) throws(RecoveryError) -> LogFacts {
         var walk = LogWalk(directory, disk, progress)
         do throws(WALError) {
-            try walk.listSegments()
+            try walk.listSegments(segments)
         } catch {
             guard error.code != .disk else { throw RecoveryError(error) }
             walk.findings.add(Finding(RecoveryError(error)))
@@ -36,8 +38,12 @@ struct LogWalk {
         self.facts = LogFacts(directory: directory)
     }
 
-    private mutating func listSegments() throws(WALError) {
-        for name in try LogReader.segments(self.facts.directory, disk: self.disk) {
+    private mutating func listSegments(_ chosen: [String]?) throws(WALError) {
+        let names =
+            if let chosen { chosen.compactMap { SegmentName($0) } } else {
+                try LogReader.segments(self.facts.directory, disk: self.disk)
+            }
+        for name in names {
             let path = "\(self.facts.directory)/\(name)"
             let info: FileInfo?
             do throws(DiskError) { info = try self.disk.stat(path) } catch {

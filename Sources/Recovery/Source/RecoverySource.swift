@@ -151,24 +151,9 @@ public struct RecoverySource: Sendable, Hashable {
         return "this directory holds neither member/, nor wal/ and snap/, nor a segment of a log (*.wal)"
     }
 
-    /// What a path stands for: itself, or where it is a store of snapshots, all snapshots and archives in it.
-    static func expand(_ path: String, disk: any Disk) throws(RecoveryError) -> (paths: [String], isChain: Bool) {
-        let trimmed = Self.withoutTrailingSlash(path)
-        return try RecoveryError.onDisk { () throws(DiskError) in
-            guard try disk.stat(trimmed)?.isDirectory == true else { return ([path], false) }
-            let names = try disk.list(trimmed)
-            let isOther = names.contains { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }
-            guard !isOther else { return ([path], false) }
-            var paths = names.filter { $0.hasSuffix(".snapshot") }.map { "\(trimmed)/\($0)" }
-            if try disk.stat("\(trimmed)/archive")?.isDirectory == true {
-                for name in try ArchiveRoot("\(trimmed)/archive", disk: disk).names() {
-                    let archive = "\(trimmed)/archive/\(name)"
-                    guard try disk.stat(archive)?.isDirectory == true else { continue }
-                    if try disk.list(archive).contains(where: { SegmentName($0) != nil }) { paths.append(archive) }
-                }
-            }
-            return paths.isEmpty ? ([path], false) : (paths, true)
-        }
+    /// A directory of a WAL archive.
+    init(archive path: String) {
+        self.init(path: path, kind: .archive, log: path)
     }
 
     private init(
@@ -192,7 +177,7 @@ public struct RecoverySource: Sendable, Hashable {
         name.utf8.count == 24 && name.hasSuffix(".snap.db") && UInt64(name.prefix(16), radix: 16) != nil
     }
 
-    private static func withoutTrailingSlash(_ path: String) -> String {
+    static func withoutTrailingSlash(_ path: String) -> String {
         var path = path
         while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
         return path

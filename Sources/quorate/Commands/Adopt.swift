@@ -199,7 +199,7 @@ struct Adopt: ControllerCommand {
         } catch let error as RefusedRequest {
             throw CommandError(.unsafe, "nothing was changed, and the controller would not take this spec: \(error.message)")
         }
-        throw CommandError(.unsafe, "nothing was changed. To go on, give the same command with --approve.")
+        throw CommandError.preview("Nothing was changed. To go on, give the same command with --approve.")
     }
 
     private static func outlook(_ name: String) -> String {

@@ -85,7 +85,7 @@ struct BringBack {
         guard !self.isApproved else {
             throw CommandError(.failed, "the controller broke off; the same command brings back what is still missing")
         }
-        throw CommandError(.unsafe, "nothing was written. To write these keys:  \(self.approval(of: findings.list))")
+        throw CommandError.preview("Nothing was written. To write these keys:  \(self.approval(of: findings.list))")
     }
 
     private func report(

@@ -59,7 +59,7 @@ struct Release: ControllerCommand {
         let far = zip(cluster.status.members, units).filter { $0.1 == nil }.map(\.0)
         guard self.approve || self.unitsOnly else {
             context.print(ReleaseView.proposal(cluster, far: Set(far.map(\.name)), now: context.now))
-            throw CommandError(.unsafe, "nothing was changed. To go on:  quorate release \(self.name) --approve")
+            throw CommandError.preview("Nothing was changed. To go on:  quorate release \(self.name) --approve")
         }
         guard self.unitsOnly || far.isEmpty || self.elsewhereDone else {
             throw CommandError(

@@ -14,9 +14,12 @@ struct Restore: ControllerCommand {
             shows each phase, and prints a report. An order counts once: given again, it is answered with its result. Ctrl-C \
             withdraws a restore that has not begun.
 
-            Old data is moved aside, never deleted, and the cluster gets a new id. To go back to a moment, the controller uses \
-            the snapshots and the archive in the cluster's backup store, and tries the restore on a copy before it stops \
-            anything.
+            A preview changes and blocks nothing; --cancel withdraws it.
+
+            The restored data is built in full before any member is stopped. Old data is moved aside, never deleted, and the \
+            cluster gets a new id. If the WAL archive is damaged before the target, the restore is refused; \
+            --allow-damaged-log restores up to the damage. A restore that is approved while another one is under way, or has \
+            failed, replaces it.
 
             With --prefix, only deleted keys come back, into the cluster as it runs: nothing is stopped, and nothing that was \
             written since is touched.
@@ -45,7 +48,7 @@ struct Restore: ControllerCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "A snapshot's file or URI, or what an earlier restore moved aside; by default the newest good snapshot.",
+            "A snapshot, a whole backup store, or what an earlier restore moved aside; by default the cluster's own store.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
 
@@ -72,6 +75,9 @@ struct Restore: ControllerCommand {
                     "\(path) is a file of this machine, which the operator in Kubernetes cannot read. --from takes a URI, "
                         + "such as those that `get es -o wide` lists.")
             }
+            if self.keys.isGiven, self.moment.allowDamagedLog {
+                throw ValidationError("--allow-damaged-log restores a whole cluster: leave it out, or leave out --prefix.")
+            }
             let hasSource = !self.from.isEmpty || self.moment.target != .latest || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
             guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
@@ -94,7 +100,7 @@ struct Restore: ControllerCommand {
     mutating func run() async throws {
         let command = self
         guard self.files.isGiven else { return try await Withdrawal.onSignal { try await command.runWithController() } }
-        try self.files.run(from: self.from, to: self.moment.target, Output.standard(), disk: backupDisk())
+        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
     }
 
     /// How long the command waits for the controller's proposal.
@@ -148,7 +154,10 @@ struct Restore: ControllerCommand {
     private var cluster: String { self.name ?? "" }
 
     private var source: RestoreSource {
-        self.takeBack.undo ? .undo : RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
+        var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
+        source.isUndo = self.takeBack.undo
+        source.allowsDamagedLog = self.moment.allowDamagedLog
+        return source
     }
 
     /// What shows a plan of the same. Words such as "2m" mean another moment by now, and stay what was typed.
@@ -230,7 +239,7 @@ struct Restore: ControllerCommand {
         let plan = try await self.proposal(restore, in: context)
         let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
         context.print(RestoreView.proposal(for: cluster, by: plan, now: context.now))
-        throw CommandError(.unsafe, "nothing was done. \(RestoreView.approval(of: plan))")
+        throw CommandError.preview("Nothing was done. \(RestoreView.approval(of: plan))")
     }
 
     /// Shows what a plan that is no longer carried out comes to now.

@@ -50,9 +50,6 @@ struct RestoreFileOptions: ParsableArguments {
     @Flag(name: .long, help: "Use sources of different clusters as if they were of one.")
     var allowForeignSources = false
 
-    @Flag(name: .long, help: "Use a damaged log up to the damage. Later entries are lost.")
-    var allowDamagedLog = false
-
     @Flag(name: .long, help: "Print the report as JSON.")
     var json = false
 
@@ -60,7 +57,7 @@ struct RestoreFileOptions: ParsableArguments {
     var isGiven: Bool {
         self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
             || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
-            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.allowDamagedLog || self.json
+            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.json
     }
 
     func validate() throws {
@@ -99,14 +96,15 @@ struct RestoreFileOptions: ParsableArguments {
         request.release = self.etcdVersion.flatMap { DataVersion($0) }
         request.skipsHashCheck = self.skipHashCheck
         request.allowsForeignSources = self.allowForeignSources
-        request.allowsDamagedLog = self.allowDamagedLog
+
         return request
     }
 
     func run(
-        from sources: [String], to target: RestoreTarget, _ output: Output, disk: any Disk
+        from sources: [String], to point: RestoreTargetOptions, _ output: Output, disk: any Disk
     ) throws(CommandError) {
-        let request = try self.request(from: sources, to: target)
+        var request = try self.request(from: sources, to: point.target)
+        request.allowsDamagedLog = point.allowDamagedLog
         let report = try output.run { progress throws(RecoveryError) in
             try Recovery.Restore.run(request, disk: disk, progress: progress)
         }

@@ -41,6 +41,6 @@ struct RestoreFiles: ParsableCommand {
     }
 
     func run() throws {
-        try self.files.run(from: self.from, to: self.moment.target, Output.standard(), disk: backupDisk())
+        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
     }
 }

@@ -7,7 +7,7 @@ struct TakeBackOptions: ParsableArguments {
     @Flag(name: .long, help: "Bring back what the last restore moved aside. It is a restore too, with a plan and --approve.")
     var undo = false
 
-    @Flag(name: .long, help: "Give up a restore, as long as it has moved no data aside: the old members are started again.")
+    @Flag(name: .long, help: "Withdraw previews, and a restore that has moved no data aside: the old members start again.")
     var cancel = false
 
     /// - Parameters:
@@ -26,13 +26,13 @@ struct TakeBackOptions: ParsableArguments {
     }
 }
 
-/// Gives up the restores of a cluster that were approved and have moved no data aside.
+/// Withdraws the previews of a cluster, and its restores that have moved no data aside.
 struct RestoreCancellation {
     let cluster: String
 
     func run(in context: Context) async throws {
         let open = try await context.client.list(EtcdRestore.self).items.filter {
-            $0.spec.clusterRef == self.cluster && !$0.isOver && ($0.spec.approved || !$0.awaitsBeginning)
+            $0.spec.clusterRef == self.cluster && !$0.isOver
         }
         guard !open.isEmpty else {
             throw CommandError(
@@ -78,7 +78,6 @@ struct RestoreCancellation {
 
     private func isLate(_ restore: EtcdRestore) -> CommandError {
         let state = restore.isOver ? "is over" : "has moved the old data aside, and goes on"
-        return CommandError(
-            .unsafe, "too late to cancel: \(restore.reference) \(state). To take it back once it is done:  \(self.undoCommand)")
+        return CommandError(.unsafe, "too late to cancel: \(restore.reference) \(state). To take it back:  \(self.undoCommand)")
     }
 }

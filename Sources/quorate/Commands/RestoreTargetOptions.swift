@@ -32,6 +32,9 @@ struct RestoreTargetOptions: ParsableArguments {
     @Option(name: .long, help: ArgumentHelp("Restore everything before the last deletion of this key.", valueName: "key"))
     var beforeDelete: String?
 
+    @Flag(name: .long, help: "Restore up to damage in a WAL or a gap in the WAL archive. Later writes are lost.")
+    var allowDamagedLog = false
+
     func validate() throws {
         let targets = [self.toRevision != nil, self.toTime != nil, self.beforeDelete != nil].count { $0 }
         guard targets < 2 else { throw ValidationError("Give one of --to-revision, --to-time and --before-delete.") }

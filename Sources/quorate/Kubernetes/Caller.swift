@@ -38,7 +38,9 @@ struct Caller: Sendable, Hashable {
 
     func adapt(_ error: any Error) -> any Error {
         switch error {
-        case let error as CommandError: CommandError(error.status, self.adapt(error.message))
+        case let error as CommandError:
+            error.isPreview
+                ? CommandError.preview(self.adapt(error.message)) : CommandError(error.status, self.adapt(error.message))
         case let error as RefusedRequest:
             RefusedRequest(code: error.code, reason: error.reason, message: self.adapt(error.message))
         default: error

@@ -1,3 +1,5 @@
+internal import Domain
+internal import Platform
 internal import Recovery
 
 /// What `restore --data-dir` prints.
@@ -5,7 +7,7 @@ enum RestoreReportView {
     static func lines(_ report: RestoreReport, style: Style) -> [String] {
         var lines = ["\(style.paint("restored", .green)) \(report.dataDirectory), target \(report.target)"]
         lines += self.rows([
-            ("revision", "\(report.revision)"),
+            ("revision", "\(report.revision)" + (report.writtenBy.map { ", written at or before \($0)" } ?? "")),
             ("HashKV", report.hashKV.map { String($0) } ?? "not known"),
             ("last entry", "\(report.index)" + (report.term > 0 ? " of term \(report.term)" : "")),
             ("cluster", "\(report.clusterID), new"),
@@ -23,7 +25,7 @@ enum RestoreReportView {
             "What came from where",
             report.parts.map { "\($0.file): \($0.what)" })
         if let time = report.time { lines += self.section("When that was", time.sentences) }
-        lines += self.section("What is lost", report.losses.isEmpty ? ["nothing that the sources hold"] : report.losses)
+        lines += self.section("What is lost", report.losses + ["any writes after revision \(report.revision)"])
         lines += self.section("Notes", report.notes)
         return lines + ["", "The report is in \(report.dataDirectory).report.json"]
     }

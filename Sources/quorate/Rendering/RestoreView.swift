@@ -6,33 +6,28 @@ internal import Platform
 enum RestoreView {
     static func proposal(for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp) -> [String] {
         let status = cluster.status
-        let first = restore.status.report.map { Self.isWhole($0) } ?? true
         let hasSnapshot = restore.status.report.map { $0.artifact != nil } ?? true
         let source =
             hasSnapshot
-            ? "this snapshot, which was read and is whole\(first ? "" : ", and what was archived around it")"
-            : restore.spec.source.isUndo
-                ? "what the last restore moved aside; it was tried out on a copy"
-                : "what is left of the members, since there is no snapshot; it was tried out on a copy"
-        var lines = ["Restoring \(cluster.metadata.name) would:", "", "  1. take \(source)"]
+            ? "these backups"
+            : restore.spec.source.isUndo ? "what the last restore moved aside" : "what is left of the members and their WAL"
+        var lines = [
+            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tried on a copy",
+        ]
         if let report = restore.status.report {
             lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }
-            if !hasSnapshot { lines += self.field("From", report.sources, indent: 5) }
+            lines += self.field("From", report.sources, indent: 5)
         }
         let old = status.clusterID.map { "; the cluster id \($0) ends, a new one begins" } ?? ""
         lines += [
             "  2. stop what still runs of the old members",
             "  3. move the old data aside; nothing is deleted",
-            "  4. start one member from \(hasSnapshot ? "the snapshot" : "that"), as a new cluster\(old)",
+            "  4. start one member from that data, as a new cluster\(old)",
             "  5. grow to \(Human.count(cluster.spec.replicas, "member"))",
         ]
-        if let report = restore.status.report {
-            lines += ["", "What may be lost: \(self.lost(report)). In words: \(report.summary)"]
-        }
+        if let report = restore.status.report { lines += ["", report.summary] }
         if cluster.condition("Quorate")?.status == .true {
-            let what = first ? "after the snapshot" : "after that"
-            lines.append(
-                "The cluster has quorum now: what is written to it \(what), until the restore begins, would be lost.")
+            lines.append("The cluster has quorum now: what is written to it until the restore begins will be lost too.")
         }
         return lines
     }
@@ -71,17 +66,26 @@ enum RestoreView {
     }
 
     /// A name, and below each other what belongs to it.
-    private static func field(_ name: String, _ values: [String], indent: Int = 0) -> [String] {
+    static func field(_ name: String, _ values: [String], indent: Int = 0) -> [String] {
         values.enumerated().map { DescribeView.field($0 == 0 ? name : "", $1, indent: indent) }
     }
 
     private static func source(_ report: RestoreResult, _ now: Timestamp) -> [(String, String)] {
-        report.artifact.map { DescribeView.artifact($0, now: now) } ?? [("Revision", String(report.revision))]
+        let snapshot = report.artifact.map { DescribeView.artifact($0, now: now) } ?? []
+        // The snapshot's own revision is only where the replay begins. Earlier versions did not record the restored one.
+        guard report.revision > 0 else { return snapshot }
+        return [("Up to", self.recoveryPoint(report.revision, report.writtenBy))] + snapshot.filter { $0.0 != "Revision" }
+    }
+
+    /// `revision 418, written at or before 2026-12-18T01:33:58Z`
+    static func recoveryPoint(_ revision: Int64, _ writtenBy: Timestamp?) -> String {
+        "revision \(revision)" + (writtenBy.map { ", written at or before \($0)" } ?? "")
     }
 
     private static func lost(_ report: RestoreResult) -> String {
-        guard let lost = report.possiblyLost else { return "nothing that can be named" }
-        return lost.count == 1 ? "revision \(lost.lowerBound)" : "revisions \(lost.lowerBound) to \(lost.upperBound)"
+        guard let lost = report.possiblyLost else { return "any later writes" }
+        let seen = lost.count == 1 ? "revision \(lost.lowerBound)" : "revisions \(lost.lowerBound) to \(lost.upperBound)"
+        return "\(seen), and any later writes"
     }
 
     static func report(_ restore: EtcdRestore, now: Timestamp) -> [String] {
@@ -91,7 +95,7 @@ enum RestoreView {
         }
         var lines = [report.summary, ""]
         lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1) }
-        lines.append(DescribeView.field("Possibly lost", self.lost(report)))
+        lines.append(DescribeView.field("Lost", self.lost(report)))
         lines += self.field("From", report.sources)
         if report.startRevision > 0 { lines.append(DescribeView.field("Goes on from", "revision \(report.startRevision)")) }
         lines += self.field("Moved aside", report.movedAside)

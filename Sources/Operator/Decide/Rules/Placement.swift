@@ -35,10 +35,20 @@ extension Draft {
             host.isReady && host.isSchedulable && !taken.contains(host.name)
                 && (wanted.names.isEmpty || wanted.names.contains(host.name))
         }
+        let former = self.formerHosts
         return free.min { left, right in
+            if former.contains(left.name) != former.contains(right.name) { return former.contains(left.name) }
             let (own, other) = (zones.count { $0 == zone(left) }, zones.count { $0 == zone(right) })
             return (own, left.others, left.name) < (other, right.others, right.name)
         }?.name
+    }
+
+    /// The hosts where members of a cluster that was adopted in place ran before the last restore. Clients know their
+    /// addresses.
+    private var formerHosts: Set<String> {
+        guard self.spec.bootstrap?.adopt?.inPlace == true, let label = self.cluster.restoreLabel else { return [] }
+        let paths = (self.input.observed.removed?.data ?? []).filter { $0.label == label }.map(\.path)
+        return Set(self.input.observed.hosts.map(\.name).filter { host in paths.contains { $0.hasPrefix("\(host):") } })
     }
 
     var hostRemedy: String {

@@ -29,22 +29,26 @@ extension Draft {
             self.tell(proof, known)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
-            let damage = known.damage
-            while known.proofs.count > Self.keptProofs, let index = known.proofs.firstIndex(where: { $0 != damage }) {
+            // The catalog needs what was found damaged for as long as the snapshot is there.
+            while known.proofs.count > Self.keptProofs,
+                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage })
+            {
                 known.proofs.remove(at: index)
             }
         }
+        let isNew = known.proofs != self.status.backup.verification?.proofs ?? []
         self.status.backup.verification = known
+        if isNew { self.catalog = BackupCatalog(self.input.observed, self.status) }
     }
 
     /// Tells of a proof, and asks for a new snapshot where one is damaged.
     private mutating func tell(_ proof: SnapshotProof, _ known: VerificationStatus) {
-        guard !proof.result.isGood else { return self.event("SnapshotProven", "\(proof.snapshot): \(proof.words).") }
-        guard proof.result == .damaged else {
-            return self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning)
-        }
-        self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning)
-        let isRepeated = known.proofs.contains { $0.result == .damaged && proof.time - $0.time < Self.snapshotPause }
+        if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.words).") }
+        if proof.result == .unknown { self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning) }
+        if proof.result == .damaged { self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning) }
+        for segment in proof.damagedSegments { self.event("ArchiveDamaged", "\(segment.path): \(segment.message)", .warning) }
+        guard proof.foundDamage else { return }
+        let isRepeated = known.proofs.contains { $0.foundDamage && proof.time - $0.time < Self.snapshotPause }
         guard !isRepeated, self.spec.backup?.suspend == false, self.cluster.metadata.deletionTimestamp == nil else { return }
         var snapshot = EtcdSnapshot(
             metadata: ObjectMeta(name: DerivedName.name(self.name, "anew-\(proof.time.namePart)")),

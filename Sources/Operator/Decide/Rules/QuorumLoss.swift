@@ -30,13 +30,11 @@ extension Draft {
         case .manual:
             self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "a person restores the cluster")
         case .approve:
-            // One that waits is named where it is looked at.
-            if !self.openRestores.contains(where: \.isPlan) {
-                self.block(
-                    "Restore", "a restore needs approval",
-                    until: "quorate restore \(self.name) shows what it would do, and the command that approves it", since: since
-                )
-            }
+            let plan = self.openRestores.last(where: \.isPlan)?.approvalCommand
+            self.block(
+                "Restore", "a restore needs approval",
+                until: plan ?? "quorate restore \(self.name) shows what it would do, and the command that approves it",
+                since: since)
             if self.input.cluster.status.phase != .quorumLost {
                 self.event(
                     "RecoveryPlanned", "Quorum is lost; quorate restore \(self.name) shows what can be restored.", .warning)

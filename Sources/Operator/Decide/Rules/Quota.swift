@@ -30,11 +30,11 @@ extension Draft {
         return StorageSpec.leastQuota(forDatabaseOf: (sizes + [self.restoredSize ?? 0]).max() ?? 0)
     }
 
-    /// The size of the snapshot that is being brought back.
+    /// The size of the database that is being restored.
     private var restoredSize: Int64? {
-        guard case .restore(let restoration)? = self.operation?.change, let uri = restoration.snapshot?.uri else { return nil }
-        let listed = self.input.observed.snapshots?.snapshots.first { $0.uri == uri }
-        return (listed ?? self.memory.verified[uri])?.sizeBytes
+        guard let restoration = self.restoration else { return nil }
+        let listed = self.input.observed.snapshots?.snapshots.first { $0.uri == restoration.snapshot?.uri }
+        return restoration.sizeBytes > 0 ? restoration.sizeBytes : listed?.sizeBytes
     }
 
     /// Why members do not have the quota of the spec, and which one they could have.

@@ -6,6 +6,7 @@ internal import Runtimes
 extension Draft {
     /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
     mutating func clearRemoved() -> Turn? {
+        if let turn = self.discardStagedData() { return turn }
         guard let age = self.spec.recovery.keepRemoved, let removed = self.input.observed.removed, self.operation == nil,
             self.view.isQuorate
         else { return nil }

@@ -1,5 +1,5 @@
-public import Backups
-public import ClusterAPI
+internal import Backups
+internal import ClusterAPI
 internal import Domain
 internal import Platform
 internal import Runtimes
@@ -8,20 +8,19 @@ extension Draft {
     // MARK: Beginning
 
     /// Begins the oldest restore that was approved. The others get a report of what they would do.
+    ///
+    /// This goes on while a restore is under way: one that is approved then replaces it, at whatever step it is.
     mutating func beginRestore() -> Turn? {
-        guard self.operation?.type != .restore else { return nil }
         let open = self.openRestores
         let askers = Set(open.map(\.metadata.name))
         self.memory.attended.formIntersection(askers)
         self.memory.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
-        for restore in open where !self.hasBegun(restore) {
-            if restore.isAutomatic { continue }
+        for restore in open where !self.hasBegun(restore) && !restore.isAutomatic {
             if self.repeats(restore) {
                 self.followRepeated(restore)
             } else if restore.isPlan, restore.status.basis != nil {
-                // A person was shown what it would do. It stays as it was shown, whatever is newer now.
-                let reason = "\(restore.metadata.name) \(BlockedAction.waitsForApproval)"
-                self.block("Restore", reason, until: restore.approvalCommand)
+                // A person was shown what it would do. It stays as it was shown, and nothing waits for it.
+                continue
             } else if let turn = self.attend(to: restore) {
                 return turn
             }
@@ -33,8 +32,10 @@ extension Draft {
     mutating func attend(to restore: EtcdRestore) -> Turn? {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
-        if self.awaitsArchive(restore) { return self.wait("Waiting for the archive to catch up with the cluster.") }
-        switch self.choice(for: restore.spec.source, of: restore, wantsAll: self.bringsBackAll(restore)) {
+        if self.awaitsArchive(restore) {
+            return restore.spec.approved ? self.wait("Waiting for the archive to catch up with the cluster.") : nil
+        }
+        switch self.choice(for: restore.spec.source, of: restore) {
         case .known(let choice):
             self.memory.attended.remove(restore.metadata.name)
             guard restore.spec.approved else {
@@ -45,7 +46,9 @@ extension Draft {
             return self.begin(restore, with: choice)
         case .ask(let action, let why):
             self.memory.attended.insert(restore.metadata.name)
-            return self.act(action, why: why)
+            // Two previews of the same target are two questions, though their actions read the same.
+            self.memory.successes[action.description] = nil
+            return self.act(action, why: why, yielding: self.restoration != nil)
         case .missing(let message) where restore.isAutomatic || self.awaitsStore:
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
             if restore.status.message != message { self.write(restore, .pending, message) }
@@ -57,18 +60,20 @@ extension Draft {
     /// - Parameter kept: Members that a deleted cluster of this name left. The spec asks for other data, so theirs is moved
     ///   aside.
     mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> Turn? {
-        switch self.choice(for: source, of: nil, wantsAll: false) {
+        switch self.choice(for: source, of: nil) {
         case .known(let choice):
-            let revision = choice.resolved?.revision ?? choice.manifest?.contents.revision ?? 0
             let instead =
                 kept.isEmpty
                 ? ""
                 : " as spec.bootstrap.restore says. What a deleted cluster of this name left is moved aside first: "
                     + kept.joined(separator: ", ")
-            self.event("RecoveryPlanned", "The cluster is made from \(choice.origin), revision \(revision)\(instead).")
-            self.beginOperation(choice, for: source.target, request: nil)
-            return self.continueRestore()
-        case .ask(let action, let why): return self.act(action, why: why)
+            self.event(
+                "RecoveryPlanned", "The cluster is made from \(choice.origin), revision \(choice.resolved.revision)\(instead).")
+            self.beginOperation(choice, for: nil)
+            return self.takeRestoreStep()
+        case .ask(let action, let why):
+            self.memory.successes[action.description] = nil
+            return self.act(action, why: why)
         case .missing(let message):
             let without = kept.isEmpty ? "the cluster begins empty" : "the cluster starts with the data that was kept"
             self.block(
@@ -78,81 +83,86 @@ extension Draft {
         }
     }
 
-    /// A snapshot that was read wholly.
-    func artifact(for uri: String?, then next: (SnapshotManifest) -> RestoreAnswer) -> RestoreAnswer {
-        let why = "A restore needs a snapshot that has not been verified yet."
-        if let uri {
-            if let verified = self.memory.verified[uri] { return next(verified) }
-            if let failure = self.memory.failures[Action.verifySnapshot(uri: uri).retryKey], failure.isFinal(at: self.now) {
-                return .missing(failure.message)
-            }
-            return .ask(.verifySnapshot(uri: uri), why: why)
-        }
-        guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
-        // The newest whole one: damaged ones are skipped.
-        for manifest in listing.snapshots.reversed() {
-            if self.memory.verified[manifest.uri] != nil { return next(manifest) }
-            let action = Action.verifySnapshot(uri: manifest.uri)
-            if self.memory.failures[action.retryKey]?.isFinal(at: self.now) != true { return .ask(action, why: why) }
-        }
-        return .missing("there is no whole snapshot of this cluster\(self.othersNote)")
-    }
-
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> Turn? {
-        let target = choice.resolved.map { ", up to \($0.words)" } ?? ""
+        let name = restore.metadata.name
         self.event(
-            "RecoveryApproved", "Restore \(restore.metadata.name) begins from \(choice.origin)\(target).", .warning)
-        self.beginOperation(
-            choice, for: restore.spec.source.target, request: restore.metadata.name,
-            wantsAll: self.bringsBackAll(restore)
-                && (choice.resolved == nil || choice.manifest.map { $0.labels.clusterID == self.status.clusterID } ?? true))
+            "RecoveryApproved", "Restore \(name) begins from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
+        if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
+            self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
+        }
+        self.beginOperation(choice, for: restore)
         // The object says no more than "stopping" before the operation is stored: a crash in between begins it again.
-        self.report(.stopping)
-        return self.wait("The restore \(restore.metadata.name) begins.", for: .milliseconds(10))
+        self.report(.stopping, artifact: choice.resolved.snapshot?.artifact)
+        return self.wait("The restore \(name) begins.", for: .milliseconds(10))
     }
 
     /// Whether the surviving logs and the archive are restored with the snapshot: when the cluster has no quorum, and the
-    /// request names no snapshot.
+    /// request names no source.
     func bringsBackAll(_ restore: EtcdRestore) -> Bool {
         restore.spec.source.from == nil && !restore.spec.source.isUndo && !self.view.isQuorate
     }
 
-    private mutating func beginOperation(
-        _ choice: RestoreChoice, for target: RestoreTarget, request: String?, wantsAll: Bool = false
-    ) {
-        let revision = choice.resolved?.revision ?? choice.manifest?.contents.reached ?? 0
+    /// What a restore of this data does, without the name of its first member.
+    /// - Parameter restore: Nil for a cluster that is created from a backup.
+    func restoration(of choice: RestoreChoice, for restore: EtcdRestore?) -> Restoration {
+        let (question, resolved) = (choice.question, choice.resolved)
+        var restoration = Restoration(
+            member: "", request: restore?.metadata.name, token: self.newToken(), revision: resolved.revision,
+            lastSeen: restore == nil ? 0 : self.status.revision)
+        restoration.snapshot = resolved.snapshot.map { .init(uri: $0.uri, sha256: $0.sha256, clusterID: $0.labels.clusterID) }
+        restoration.target = restore?.spec.source.target ?? question.target
+        restoration.from = question.from
+        restoration.allowsDamagedLog = question.allowsDamagedLog
+        restoration.staged = resolved.staged
+        restoration.sizeBytes = resolved.sizeBytes
+        restoration.highestRevision = resolved.highestRevision
+        restoration.writtenBy = resolved.writtenBy
+        restoration.resolved = resolved.meaning
+        restoration.timing = resolved.timing
+        restoration.sources = resolved.sources
+        restoration.omitted = resolved.omitted
+        restoration.replacedClusterID = self.replacedClusterID
+        restoration.undone = question.aside
+        if !question.aside.isEmpty, self.restoration == nil { restoration.since = self.startRevision }
+        // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
+        if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {
+            restoration.lostCluster = question.clusterID
+        }
+        if let replaced = self.restoration {
+            restoration.movedAside = replaced.movedAside
+            restoration.inheritedLabel = replaced.label
+            restoration.discardsMembers = !self.holdsOldMembers
+        }
+        return restoration
+    }
+
+    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?) {
+        var restoration = self.restoration(of: choice, for: restore)
         // Its name must be free on machines that do not answer, too.
         let unseen = self.view.members.filter(\.isUnseen).map(\.name) + self.view.abandoned
         let name = self.name
         let free = (1...9).map { "\(name)-\($0)" }.first { !unseen.contains($0) } ?? "\(name)-1"
-        let member = self.isInPods ? self.takeNames(1)[0] : free
+        restoration.member = self.isInPods ? self.takeNames(1)[0] : free
         if !unseen.isEmpty {
             self.event(
                 "MachinesMissing",
                 "\(unseen.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. What "
                     + "clients still write there is lost; they are stopped when their \(self.whereabouts) are back.", .warning)
         }
-        var restoration = Restoration(
-            member: member, request: request, token: self.newToken(), revision: revision,
-            lastSeen: request == nil ? 0 : self.status.revision)
-        restoration.snapshot = choice.manifest.map { manifest in
-            Restoration.Snapshot(uri: manifest.uri, sha256: manifest.sha256, clusterID: manifest.labels.clusterID)
-        }
-        if let resolved = choice.resolved {
-            restoration.target = target
-            restoration.resolved = resolved.words
-            restoration.timing = resolved.timing
-        }
-        if !choice.aside.isEmpty {
-            restoration.undone = choice.aside.map(\.path)
-            restoration.since = self.startRevision
-        }
-        // Without a snapshot, all that is left is restored, whichever cluster it is of.
-        if wantsAll { restoration.lostCluster = self.status.clusterID ?? (choice.manifest == nil ? "" : nil) }
         self.begin(
-            .restore(restoration), step: .stop, intent: "Restore revision \(revision) from \(choice.origin).")
+            .restore(restoration), step: .stop, intent: "Restore revision \(restoration.revision) from \(choice.origin).")
         self.memory.movedAside = []
+        self.memory.resolved[choice.question.asker] = nil
+        self.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
         self.status.phase = .recovering
+    }
+
+    /// Removes data that was built for a restore which then did not begin, or was cancelled.
+    mutating func discardStagedData() -> Turn? {
+        guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
+            self.status.clusterID != nil
+        else { return nil }
+        return self.act(.discardStagedData, why: "No restore needs the data that was built for one.", yielding: true)
     }
 
     // MARK: The steps
@@ -161,20 +171,53 @@ extension Draft {
     /// be taken again after any crash. Nothing is deleted.
     mutating func continueRestore() -> Turn? {
         guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
-        restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
+        if !restoration.discardsMembers, self.holdsOldMembers {
+            restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
+        }
         self.memory.movedAside = []
         // The members are looked at once more before they are stopped.
         if operation.step == .stop, restoration.request != nil {
             restoration.lastSeen = max(restoration.lastSeen, self.status.revision)
         }
         self.operation?.change = .restore(restoration)
-        if let turn = self.cancelRestore(restoration) { return turn }
-        switch operation.step {
+        return self.cancelRestore(restoration) ?? self.beginRestore() ?? self.takeRestoreStep()
+    }
+
+    /// Whether the members that have places are still those of the cluster that the restore under way replaces.
+    var holdsOldMembers: Bool {
+        (self.operation?.step == .stop || self.operation?.step == .moveAside) && self.restoration?.discardsMembers == false
+    }
+
+    private mutating func takeRestoreStep() -> Turn? {
+        guard let restoration = self.restoration else { return nil }
+        if let failure = restoration.failure { return self.awaitReplacement(because: failure) }
+        switch self.operation?.step {
         case .stop: return self.stopMembers(restoration)
         case .moveAside: return self.moveDataAside(restoration)
         case .restore: return self.restoreData(restoration)
         default: return self.startRestored(restoration)
         }
+    }
+
+    /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
+    private mutating func fail(_ restoration: Restoration, because failure: String) -> Turn {
+        var failed = restoration
+        failed.failure = failure
+        self.operation?.change = .restore(failed)
+        self.operation?.intent = "The restore failed: \(failure)"
+        self.event("RecoveryFailed", "\(restoration.label): \(failure)", .warning)
+        return self.awaitReplacement(because: failure)
+    }
+
+    private mutating func awaitReplacement(because failure: String) -> Turn {
+        let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
+        let remedy = "quorate restore \(self.name) plans another restore\(undo)"
+        if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
+            request.status.reason = ActionError.unrestorable
+            self.write(request, .failed, "\(failure). No member runs: \(remedy).")
+        }
+        self.block("Restore", failure, until: remedy)
+        return self.wait("The restore failed, and no member runs.", for: .seconds(1))
     }
 
     private mutating func stopMembers(_ restoration: Restoration) -> Turn? {
@@ -195,7 +238,7 @@ extension Draft {
         }
         if let next = self.view.members.first(where: { $0.process != nil }) {
             return self.act(
-                .retire(member: next.name, label: restoration.request ?? "restore"),
+                .retire(member: next.name, label: restoration.discardsMembers ? "broken-restore" : restoration.label),
                 why: "The old data is moved aside, never deleted.")
         }
         // This step is stored before a new place is made. So from here on no place holds old data.
@@ -225,9 +268,15 @@ extension Draft {
         case .lost:
             return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data is gone again.")
         case .empty:
-            return self.act(
-                .restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options),
-                why: "What is brought back becomes the data of the first member.")
+            let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
+            if let failure = self.memory.failures[action.retryKey], let name = restoration.request {
+                // Other failures may pass, so they end only a restore whose request was deleted.
+                let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
+                if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
+                    return self.fail(restoration, because: failure.message)
+                }
+            }
+            return self.act(action, why: "The restored data becomes the data of the first member.")
         }
     }
 
@@ -256,13 +305,12 @@ extension Draft {
         let restored = process.origin
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
+        self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
         // What is written from here on is in no backup yet: the next snapshot is due at once.
         self.status.backup.recoveryWindow = nil
         self.status.backup.lastScheduledTime = nil
         self.report(.growing, restored)
-        let loss = Self.lossSummary(
-            restored: restored?.revision ?? restoration.revision, lastSeen: restoration.lastSeen,
-            isAsked: restoration.target != .latest, since: restoration.since)
+        let loss = restoration.summary(restored: restored?.revision ?? restoration.revision)
         // No restore's report names it where the spec asked.
         let aside = restoration.request == nil ? restoration.movedAside : []
         let kept = aside.isEmpty ? "" : " The data that was there before is in \(aside.joined(separator: ", "))."
@@ -271,149 +319,28 @@ extension Draft {
         return self.wait("The restored member leads; the cluster grows to \(self.spec.replicas).", for: .milliseconds(10))
     }
 
-    // MARK: Reporting
+}
 
-    /// Completes the restores whose cluster has grown to its size.
-    mutating func completeGrownRestores() {
-        let wanted = self.spec.replicas
-        let ready = self.view.voters.count(where: \.isHealthy)
-        let isGrown =
-            self.view.isQuorate && self.view.voters.count == wanted && ready == wanted && self.operation == nil
-        for restore in self.input.requests.restores where restore.status.phase == .growing {
-            let message = "\(ready) of \(wanted) members are up (\(min(100, ready * 100 / max(1, wanted))) %)"
-            if isGrown {
-                // First: after a crash in between, this one is still there to tell them by.
-                self.answerRepeated(of: restore)
-                self.write(restore, .succeeded, restore.status.report?.summary ?? "")
-            } else if restore.status.message != message {
-                self.write(restore, .growing, message)
-            }
-        }
-    }
-
-    private mutating func preview(_ restore: EtcdRestore, _ choice: RestoreChoice) {
-        var restore = restore
-        var report = self.makeReport(
-            choice.manifest?.artifact, of: restore.spec.source.target, restored: choice.resolved?.revision,
-            lastSeen: self.status.revision, since: restore.spec.source.isUndo ? self.startRevision : 0)
-        if let resolved = choice.resolved {
-            report.resolved = resolved.words
-            report.timing = resolved.timing
-            report.sources = resolved.sources
-        }
-        if choice.manifest != nil, self.bringsBackAll(restore), restore.spec.source.target == .latest {
-            report.summary += " Later writes in the surviving members' logs and in the archive are brought back as well."
-        }
-        if restore.spec.source.isUndo { report.summary += self.silenceNote }
-        report.summary += self.usersNote(of: choice)
-        let unseen = self.view.members.filter(\.isUnseen).map(\.name)
-        if !unseen.isEmpty {
-            report.summary +=
-                " \(unseen.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. If they "
-                + "run, clients may still write there, and that would be lost: mend the network first if you can."
-        }
-        restore.status.report = report
-        restore.status.basis = self.basis
-        // However long it took to read the snapshot, a person has time to read this.
-        restore.status.expires = self.now + Orders.patience
-        let end = restore.end ?? self.now
-        self.write(restore, .awaitingApproval, "Nothing is done unless it is approved by \(end): \(restore.approvalCommand)")
-    }
-
-    /// Writes to the restore that asked how far it is.
-    /// - Parameter restored: What was brought back, once that is known.
-    private mutating func report(_ phase: RestorePhase, _ restored: RestoredData? = nil) {
-        guard case .restore(let restoration)? = self.operation?.change,
-            var restore = self.input.requests.restores.first(where: { $0.metadata.name == restoration.request })
-        else { return }
-        if restore.status.startedAt == nil { restore.status.startedAt = self.now }
-        let uri = restoration.snapshot?.uri
-        let manifest = self.input.observed.snapshots?.snapshots.first { $0.uri == uri } ?? self.memory.verified[uri ?? ""]
-        let artifact = manifest?.artifact ?? restore.status.report?.artifact
-        if artifact != nil || uri == nil {
-            let isKnown = restoration.target != .latest || artifact == nil
-            var report = self.makeReport(
-                artifact, of: restoration.target, restored: restored?.revision ?? (isKnown ? restoration.revision : nil),
-                lastSeen: restoration.lastSeen, since: restoration.since)
-            report.resolved = restoration.resolved ?? ""
-            report.timing = restoration.timing
-            report.startRevision = restored?.startRevision ?? 0
-            report.sources = restored?.sources ?? []
-            report.movedAside = restoration.movedAside
-            restore.status.report = report
-        }
-        let failure = self.memory.failures.filter { self.now - $0.value.last < .seconds(60) }.max {
-            $0.value.last < $1.value.last
-        }
-        self.write(
-            restore, phase, failure.map { "\($0.key): \($0.value.message); it is tried again" } ?? self.operation?.intent ?? "")
-    }
-
-    mutating func write(_ restore: EtcdRestore, _ phase: RestorePhase, _ message: String) {
-        var restore = restore
-        restore.status.phase = phase
-        restore.status.message = message
-        if phase == .succeeded || phase == .failed { restore.status.completedAt = restore.status.completedAt ?? self.now }
-        self.write(restore)
-    }
-
-    /// - Parameter since: See ``Restoration/since``.
-    private func makeReport(
-        _ artifact: SnapshotArtifact?, of target: RestoreTarget, restored: Int64?, lastSeen: Int64, since: Int64
-    ) -> RestoreResult {
-        let revision = max(restored ?? artifact?.revision ?? 0, 1)
-        // The cluster went on from far above what is brought back: no write had the revisions between.
-        let kept = since > 0 ? since : revision
-        let summary = Self.lossSummary(restored: revision, lastSeen: lastSeen, isAsked: target != .latest, since: since)
-        var report = RestoreResult(
-            artifact: artifact, lastSeenRevision: lastSeen, possiblyLost: lastSeen > kept ? (kept + 1)...lastSeen : nil,
-            summary: summary, movedAside: [])
-        report.target = target
-        report.revision = restored ?? 0
-        return report
-    }
-
-    /// - Parameters:
-    ///   - isAsked: Whether a moment was asked for: then what came after it is not wanted.
-    ///   - since: See ``Restoration/since``.
-    static func lossSummary(restored: Int64, lastSeen: Int64, isAsked: Bool = false, since: Int64 = 0) -> String {
-        if since > 0 { return self.undoSummary(restored: restored, since: since, lastSeen: lastSeen) }
-        let lost = lastSeen > restored + 1 ? "revisions \(restored + 1) to \(lastSeen)" : "revision \(lastSeen)"
-        if lastSeen > restored, isAsked {
-            return
-                "revision \(restored) is brought back; \(lost), which came after it, would be gone, as would any written after "
-                + "the controller's last look."
-        }
-        if lastSeen > restored {
-            return
-                "revision \(restored) is brought back; \(lost) may be lost, as may any written after the controller's last "
-                + "look."
-        }
-        return "revision \(restored) is brought back; no later revision was seen, but any written after the controller's last "
-            + "look would be lost."
-    }
+extension EtcdRestore {
+    /// Whether it is approved, and nobody has deleted it.
+    var isWanted: Bool { self.spec.approved && self.metadata.deletionTimestamp == nil }
 }
 
 extension Restoration {
     fileprivate var options: RestoreOptions {
         var options = RestoreOptions(token: self.token, sha256: self.snapshot?.sha256)
-        options.snapshotClusterID = self.snapshot?.clusterID ?? ""
-        options.lastSeen = self.lastSeen
+        options.snapshotClusterID = self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
+        options.lastSeen = max(self.lastSeen, self.highestRevision)
         options.target = self.target
         // The deletion was found when the restore began, and is not searched for again.
         if case .beforeDelete = self.target { options.target = .revision(self.revision) }
+        options.revision = self.revision
+        options.staged = self.staged
+        options.from = self.from
+        options.sources = self.sources
+        options.allowsDamagedLog = self.allowsDamagedLog
         options.aside = self.undone
         options.lostCluster = self.lostCluster.map { RestoreOptions.LostCluster(id: $0, survivors: self.movedAside) }
         return options
-    }
-}
-
-extension SnapshotManifest {
-    /// The manifest as resources carry it.
-    public var artifact: SnapshotArtifact {
-        SnapshotArtifact(
-            uri: self.uri, sizeBytes: self.sizeBytes, sha256: self.sha256, revision: self.contents.revision,
-            raftIndex: self.contents.raftIndex, raftTerm: self.contents.raftTerm, clusterID: self.labels.clusterID,
-            takenAt: self.labels.takenAt, member: self.labels.member)
     }
 }

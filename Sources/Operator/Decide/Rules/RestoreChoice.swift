@@ -6,16 +6,13 @@ internal import Runtimes
 
 /// The data that a restore begins with.
 struct RestoreChoice {
-    /// The snapshot that it begins with; nil where what is left of the members is all there is.
-    var manifest: SnapshotManifest?
-    /// Nil for the whole snapshot, and all there is after it.
-    var resolved: ResolvedTarget?
-    /// What a restore moved aside, where that is brought back; else empty.
-    var aside: [RemovedData] = []
+    var question: TargetQuestion
+    var resolved: ResolvedTarget
 
     /// For people.
     var origin: String {
-        self.aside.first.map { "what \($0.label) moved aside" } ?? self.manifest?.uri ?? RestoreOptions.leftovers
+        guard self.question.aside.isEmpty else { return "the data that the last restore moved aside" }
+        return self.resolved.snapshot?.uri ?? self.question.from ?? RestoreOptions.leftovers
     }
 }
 
@@ -29,117 +26,112 @@ enum RestoreAnswer {
 }
 
 extension Draft {
-    /// Finds the data that a restore begins with, and the revision that its target means.
-    /// - Parameters:
-    ///   - restore: The request; nil for a cluster that is created from a backup.
-    ///   - wantsAll: Whether to use the members' surviving data too.
-    func choice(for source: RestoreSource, of restore: EtcdRestore?, wantsAll: Bool) -> RestoreAnswer {
-        guard !source.isUndo else { return self.undoChoice(of: restore) }
-        guard source.target != .latest else {
-            // What was approved is what was shown, even if there is a newer snapshot.
-            if let shown = restore?.shownSnapshot {
-                return self.artifact(for: source.from ?? shown.uri) { .known(RestoreChoice(manifest: $0)) }
-            }
-            let answer = self.artifact(for: source.from) { .known(RestoreChoice(manifest: $0)) }
-            // Only where the store can be read and is empty, the members' disks are all there is.
-            guard case .missing = answer, self.input.observed.snapshots != nil, wantsAll, !self.left.isEmpty else {
-                return answer
-            }
-            return self.resolve(source, of: restore, among: [], wantsAll: true)
-        }
-        if let refusal = self.refusal(of: source, wantsAll: wantsAll) { return .missing(refusal) }
-        if let from = source.from {
-            return self.artifact(for: from) { self.resolve(source, of: restore, among: [$0], wantsAll: false) }
-        }
-        guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
-        let clusterID = self.clusterID(for: source.target, in: listing.snapshots)
-        let candidates = listing.snapshots.filter { $0.labels.clusterID == clusterID }
-        guard !candidates.isEmpty || wantsAll && !self.left.isEmpty else {
-            return .missing(
-                "there is no whole snapshot to begin with; quorate snapshot \(self.name) takes one\(self.othersNote)")
-        }
-        let isOwn = candidates.isEmpty || clusterID == self.status.clusterID
-        return self.resolve(source, of: restore, among: candidates, wantsAll: wantsAll && isOwn)
-    }
+    /// How long a refusal stands for a restore that no person would ask for again.
+    private static let refusalLifetime: Duration = .seconds(30)
 
-    /// Data directories of members whose data is there.
-    private var left: [String] {
-        self.view.members.compactMap(\.process).filter { $0.data == .present && !$0.isUnseen }.map(\.place.dataDirectory)
-    }
-
-    /// - Parameter aside: What a restore moved aside, where nothing else is to be read.
-    func resolve(
-        _ source: RestoreSource, of restore: EtcdRestore?, among candidates: [SnapshotManifest], wantsAll: Bool,
-        aside: [RemovedData] = []
-    ) -> RestoreAnswer {
-        var target = source.target
-        let shown = restore?.status.report
-        // The restore does what was approved, even if the key was deleted again since.
-        if case .beforeDelete = target, let shown, shown.target == target, shown.revision > 0 {
-            target = .revision(shown.revision)
-        }
-        // With no snapshot to begin with, the members' databases are needed too.
-        let logs = wantsAll ? self.left.map { candidates.isEmpty ? $0 : "\($0)/member/wal" } : []
+    /// Finds the data that a restore begins with, and the revision that its target means. The catalog of the backup store
+    /// chooses the files, when the action is carried out.
+    /// - Parameter restore: The request; nil for a cluster that is created from a backup.
+    func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreAnswer {
         var question = TargetQuestion(
-            asker: restore?.metadata.name ?? "", target: target, snapshots: candidates.map(\.uri),
-            clusterID: candidates.first?.labels.clusterID ?? self.status.clusterID ?? "", logs: logs, from: source.from)
-        if let first = aside.first {
-            question.aside = aside.map(\.path)
-            question.from = "what \(first.label) moved aside"
-            question.clusterID = ""
-        }
-        let action = Action.resolveTarget(question)
-        guard let answer = self.memory.resolved[question.asker], answer.key == question.key else {
-            if let failure = self.memory.failures[action.retryKey], failure.isFinal(at: self.now) {
-                return .missing(failure.message + (candidates.isEmpty ? "" : self.windowNote))
+            asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
+            from: source.from)
+        question.allowsDamagedLog = source.allowsDamagedLog
+        question.stagesData = restore?.spec.approved ?? true
+        question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
+        if question.includesLaterWrites { question.survivors = self.survivingData }
+        if let refusal = self.refusal(of: question) { return .missing(refusal) }
+        if source.isUndo {
+            question.aside = self.undoSources
+            guard !question.aside.isEmpty else {
+                return .missing("found no data that a restore of \(self.name) moved aside.\(self.silenceNote)")
             }
-            return .ask(action, why: "A restore asks for \(target), which is tried out first.")
+            // A restore that is interrupted may have moved only some of it.
+            if self.restoration != nil { question.survivors = self.dataInPlace }
+        } else if source.from == nil {
+            guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
+            question.snapshots = listing.snapshots
+            question.damagedSnapshots = self.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
+            guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
         }
-        var resolved = answer.resolved
-        if let shown, target != source.target { resolved.words = shown.resolved }
-        guard let snapshot = resolved.snapshot else {
-            return .known(RestoreChoice(manifest: candidates.first, resolved: resolved, aside: aside))
-        }
-        guard let manifest = candidates.first(where: { $0.uri == snapshot }) else {
-            return .ask(action, why: "The snapshot that the restore was to begin with is gone.")
-        }
-        return .known(RestoreChoice(manifest: manifest, resolved: resolved))
+        if let restore { Self.pin(&question, to: restore) }
+        return self.answer(to: question, of: restore)
     }
 
-    /// The id of the cluster that a target belongs to: the store may also hold snapshots from before an earlier restore.
-    private func clusterID(for target: RestoreTarget, in snapshots: [SnapshotManifest]) -> String? {
-        let current = snapshots.filter { $0.labels.clusterID == self.status.clusterID }
-        switch target {
-        case .time(let time):
-            if self.status.backup.recoveryWindow != nil, !current.isEmpty { return self.status.clusterID }
-            return (snapshots.last { $0.labels.takenAt <= time } ?? snapshots.first)?.labels.clusterID
-        case .revision(let revision):
-            if current.contains(where: { $0.contents.compactRevision <= revision }) { return self.status.clusterID }
-            return (snapshots.last { $0.contents.revision <= revision } ?? snapshots.first)?.labels.clusterID
-        case .beforeDelete, .latest:
-            return (current.last ?? snapshots.last)?.labels.clusterID
+    /// An approved plan restores what it showed, even if there is a newer snapshot by now, or the key was deleted again.
+    private static func pin(_ question: inout TargetQuestion, to restore: EtcdRestore) {
+        guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return }
+        if let artifact = shown.artifact, question.from == nil, question.target == .latest {
+            question.snapshots.removeAll { $0.uri != artifact.uri }
+        }
+        guard shown.revision > 0 else { return }
+        // A store that was named may belong to a cluster that still writes to it.
+        let hasGrown = question.target == .latest && question.from != nil && shown.artifact?.revision ?? .max < shown.revision
+        if case .beforeDelete = question.target { question.target = .revision(shown.revision) }
+        if hasGrown, shown.revision > 1 { question.target = .revision(shown.revision) }
+    }
+
+    private func answer(to question: TargetQuestion, of restore: EtcdRestore?) -> RestoreAnswer {
+        let action = Action.resolveTarget(question)
+        let why =
+            question.stagesData
+            ? "The restored data is built in full before any member is stopped." : "A preview tries the restore on a copy."
+        guard let answer = self.memory.resolved[question.asker], answer.key == question.key else {
+            let failure = self.memory.failures[action.retryKey].flatMap { $0.isFinal(at: self.now) ? $0 : nil }
+            return failure.map { .missing($0.message) } ?? .ask(action, why: why)
+        }
+        switch answer.resolution {
+        case .restorable(var resolved):
+            if let restore, let shown = restore.status.report, question.target != restore.spec.source.target {
+                resolved.meaning = shown.resolved
+            }
+            return .known(RestoreChoice(question: question, resolved: resolved))
+        case .refused(let message):
+            let isRepeated = restore?.isAutomatic ?? true
+            let isStale = !(.zero..<Self.refusalLifetime).contains(self.now - answer.time)
+            return isRepeated && isStale ? .ask(action, why: why) : .missing(message)
         }
     }
 
-    /// Why a target cannot be reached, as far as the status shows.
-    private func refusal(of source: RestoreSource, wantsAll: Bool) -> String? {
-        switch source.target {
+    /// The restore that has begun, whether it goes on or has failed.
+    var restoration: Restoration? {
+        if case .restore(let restoration)? = self.operation?.change { restoration } else { nil }
+    }
+
+    /// The id of the cluster that a restore would replace. While one is under way, the cluster that that one replaces.
+    var replacedClusterID: String? { self.status.clusterID ?? self.restoration?.replacedClusterID }
+
+    /// The data directories of the old members that have their data, and have not been moved aside.
+    private var dataInPlace: [String] {
+        guard self.restoration == nil || self.holdsOldMembers else { return [] }
+        return self.view.members.compactMap(\.process).filter { $0.data == .present && !$0.isUnseen }.map(\.place.dataDirectory)
+    }
+
+    /// The data directories of the old members, wherever they are now.
+    private var survivingData: [String] { self.dataInPlace + (self.restoration?.movedAside ?? []).map { "\($0)/data" } }
+
+    /// Why a target cannot be reached, as far as that is known without reading any backup.
+    private func refusal(of question: TargetQuestion) -> String? {
+        switch question.target {
         case .time(let time):
             if time > self.now { return "\(time.rfc3339) is in the future\(self.windowNote)" }
-            guard source.from == nil else { return nil }
-            if let window = self.restorableWindow {
-                // The logs of a lost cluster's members reach further than its archive.
-                let isOutside = time < window.earliest || time > window.latest && !wantsAll
-                return isOutside ? "\(time.rfc3339) is outside of what can be restored\(self.windowNote)" : nil
-            }
-            let snapshots = self.input.observed.snapshots?.snapshots ?? []
-            guard let oldest = snapshots.first, time < oldest.labels.takenAt else { return nil }
-            return "\(time.rfc3339) is before the oldest snapshot, of \(oldest.labels.takenAt.rfc3339)\(self.windowNote)"
+            // The logs of a lost cluster's members reach further than its archive.
+            guard question.from == nil, !question.includesLaterWrites, let window = self.restorableWindow, time > window.latest
+            else { return nil }
+            return "\(time.rfc3339) is outside of what can be restored\(self.windowNote)"
         case .revision(let revision):
-            guard self.status.revision > 0, revision > self.status.revision else { return nil }
+            // Without quorum, the members and the archive may have more than the controller saw.
+            guard question.from == nil, self.view.isQuorate, self.status.revision > 0, revision > self.status.revision else {
+                return nil
+            }
             return "revision \(revision) was not seen yet: the highest is \(self.status.revision)\(self.windowNote)"
         case .beforeDelete, .latest: return nil
         }
+    }
+
+    private func noSnapshot(_ source: RestoreSource) -> String {
+        guard source.target != .latest else { return "there is no whole snapshot of this cluster\(self.othersNote)" }
+        return "there is no whole snapshot to begin with; quorate snapshot \(self.name) takes one\(self.othersNote)"
     }
 
     /// Names the times that can be restored, for the end of a sentence.
@@ -177,7 +169,8 @@ extension Draft {
     /// How the cluster stands, for a plan that is shown now.
     var basis: RestoreBasis {
         let isQuorate = self.view.isQuorate
-        let survivors = self.view.members.filter { $0.process?.data == .present && !$0.isUnseen }.map(\.name)
+        let survivors = self.view.members.filter { self.dataInPlace.contains($0.process?.place.dataDirectory ?? "") }.map(
+            \.name)
         return RestoreBasis(
             clusterID: self.status.clusterID ?? "", isQuorate: isQuorate, survivors: isQuorate ? [] : survivors)
     }
@@ -214,13 +207,13 @@ extension Draft {
     /// The same of the data that a restore would begin with.
     func difference(since restore: EtcdRestore, to choice: RestoreChoice) -> String? {
         guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return nil }
-        if let artifact = shown.artifact, let manifest = choice.manifest,
+        if let artifact = shown.artifact, let manifest = choice.resolved.snapshot, choice.question.target == .latest,
             artifact.uri != manifest.uri || artifact.sha256 != manifest.sha256
         {
             return "it would begin from \(manifest.uri), and not from the snapshot that was shown: \(artifact.uri)"
         }
-        guard shown.revision > 0, let revision = choice.resolved?.revision, revision != shown.revision else { return nil }
-        return "revision \(revision) would be brought back, and not \(shown.revision) as was shown"
+        guard shown.revision > 0, choice.resolved.revision != shown.revision else { return nil }
+        return "revision \(choice.resolved.revision) would be brought back, and not \(shown.revision) as was shown"
     }
 
     private static func named(_ clusterID: String) -> String {
@@ -231,12 +224,5 @@ extension Draft {
         self.refuse(
             restore, .outdated, "Not carried out: \(difference). \(restore.planCommand) shows what it would do now.")
         return nil
-    }
-}
-
-extension EtcdRestore {
-    /// The snapshot that a person was shown before approving.
-    fileprivate var shownSnapshot: SnapshotArtifact? {
-        self.spec.approved && self.status.basis != nil ? self.status.report?.artifact : nil
     }
 }

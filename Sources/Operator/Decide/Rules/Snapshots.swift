@@ -203,12 +203,17 @@ extension Draft {
 
     /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
     mutating func removeSnapshots() -> Turn? {
-        guard let backup = self.spec.backup, let listing = self.input.observed.snapshots, self.operation == nil,
+        guard let backup = self.spec.backup, self.input.observed.snapshots != nil, self.operation == nil,
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
-        let verdicts = backup.retention.verdicts(on: listing.snapshots)
+        let verdicts = self.catalog.verdicts(of: backup.retention)
         let old = self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot))
+        // Only the archive shows which snapshots a recovery window begins with.
+        if !old.isEmpty, let failure = self.input.observed.archives.failure {
+            self.block("Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be: it is tried again")
+        }
+        guard self.input.observed.archives.isCurrent else { return nil }
         guard !old.isEmpty else { return nil }
         return self.act(
             .removeSnapshots(old), why: "The retention rule keeps \(verdicts.count - old.count) others.", yielding: true)

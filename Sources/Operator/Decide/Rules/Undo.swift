@@ -18,7 +18,7 @@ extension Draft {
 
     /// What the last restore's data is labelled with; nil where there was none, or it is not known.
     private func lastLabel(in data: [RemovedData]) -> String? {
-        if let last = self.status.lastRestore { return last.name.isEmpty ? Self.bootstrapLabel : last.name }
+        if let last = self.status.lastRestore { return last.label }
         // Controllers of earlier versions did not write down which it was.
         let restores = data.filter { !Self.otherLabels.contains($0.label) && !Self.isMemberID($0.label) }
         return restores.max { $0.movedAt < $1.movedAt }?.label
@@ -40,13 +40,10 @@ extension Draft {
         return self.view.members.compactMap { $0.process?.origin?.startRevision }.max() ?? 0
     }
 
-    /// What an undo brings back.
-    func undoChoice(of restore: EtcdRestore?) -> RestoreAnswer {
-        let aside = self.lastMovedAside
-        guard let first = aside.first, first.label != Self.bootstrapLabel else {
-            return .missing("found no data that a restore of \(self.name) moved aside.\(self.silenceNote)")
-        }
-        return self.resolve(.undo, of: restore, among: [], wantsAll: false, aside: aside)
+    /// The member directories that an undo brings back: those that the restore under way has moved aside, or else the last one.
+    var undoSources: [String] {
+        if let restoration = self.restoration { return restoration.label == Self.bootstrapLabel ? [] : restoration.movedAside }
+        return self.lastMovedAside.filter { $0.label != Self.bootstrapLabel }.map(\.path)
     }
 
     /// Names the machines on which more may be, for the end of a text.
@@ -57,25 +54,16 @@ extension Draft {
             + "agent is of an earlier version."
     }
 
-    static func undoSummary(restored: Int64, since: Int64, lastSeen: Int64) -> String {
-        let start = "revision \(restored) is brought back, as it was before the last restore; "
-        guard lastSeen > since else {
-            return start + "nothing was written since, but writes after the controller's last look would be lost."
-        }
-        let lost = lastSeen > since + 1 ? "revisions \(since + 1) to \(lastSeen)" : "revision \(lastSeen)"
-        return start + "\(lost), written since, would be gone, as would any written after the controller's last look."
-    }
-
     // MARK: Cancelling
 
     /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
     /// again, as any that do not run.
     mutating func cancelRestore(_ restoration: Restoration) -> Turn? {
         guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
-            let name = restoration.request
+            let name = restoration.request, restoration.inheritedLabel == nil
         else { return nil }
         let request = self.input.requests.restores.first { $0.metadata.name == name }
-        if let request, request.spec.approved, request.metadata.deletionTimestamp == nil { return nil }
+        if request?.isWanted == true { return nil }
         let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
         guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
         let message = "Cancelled before any data was moved aside: the old members are started again."
@@ -86,4 +74,9 @@ extension Draft {
         self.event("RecoveryCancelled", "\(name): \(message)")
         return self.endOperation("The restore \(name) was cancelled.")
     }
+}
+
+extension LastRestore {
+    /// The label of the data that it moved aside.
+    var label: String { self.movedAsideAs ?? (self.name.isEmpty ? Draft.bootstrapLabel : self.name) }
 }

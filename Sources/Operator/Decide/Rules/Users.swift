@@ -1,4 +1,3 @@
-internal import Backups
 internal import ClusterAPI
 internal import Domain
 internal import Runtimes
@@ -26,8 +25,7 @@ extension Draft {
 
     /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.
     func usersNote(of choice: RestoreChoice) -> String {
-        let manifest = choice.manifest.map { self.memory.verified[$0.uri] ?? $0 }
-        guard choice.resolved?.isAuthEnabled ?? manifest?.contents.isAuthEnabled ?? false else { return "" }
+        guard choice.resolved.isAuthEnabled else { return "" }
         let isRoot = self.spec.auth != nil || self.spec.tls != nil
         return " Authentication is enabled in it: users and passwords go back to what they were"
             + (isRoot ? "." : ", and the cluster has one member until spec.auth names the password of root.")

@@ -1,0 +1,49 @@
+public import Domain
+
+/// What can be restored from a backup store: a pure function of the store's contents and the verification results.
+///
+/// `quorate backups`, the conditions, retention, verification, restore plans and `restore-files` all use it, so they agree.
+/// A copy of a store has the same catalog: file modification times count only for a snapshot that has no manifest and that no
+/// archive has seen.
+public struct BackupCatalog: Sendable, Hashable {
+    /// Oldest first.
+    public let timelines: [Timeline]
+    /// The snapshots of all timelines that are not known to be damaged, oldest first.
+    public let usableSnapshots: [SnapshotManifest]
+
+    public init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
+        let verified = Dictionary(results.damagedSegments.map { ($0.path, $0) }) { $1 }
+        let segments = contents.segments.map { $0.isVerified || verified.isEmpty ? $0 : verified[$0.path] ?? $0 }
+        let segmentsByID = Dictionary(grouping: segments, by: \.clusterID)
+        let snapshotsByID = Dictionary(grouping: contents.snapshots, by: \.labels.clusterID)
+        var seen: Set<String> = []
+        let ids = (contents.snapshots.map(\.labels.clusterID) + segmentsByID.keys.sorted()).filter { seen.insert($0).inserted }
+        let all = ids.map { id in
+            Timeline(id, snapshotsByID[id] ?? [], segmentsByID[id] ?? [], damaged: results.damagedSnapshots)
+        }
+        // Manifests form a chain, which no clock affects. Only timelines outside of it are placed by time or revision.
+        var timelines = all.filter(\.isChained)
+        for timeline in all where !timeline.isChained {
+            timelines.insert(timeline, at: timelines.firstIndex { timeline.precedes($0) } ?? timelines.endIndex)
+        }
+        self.timelines = timelines
+        self.usableSnapshots = contents.snapshots.filter { results.damagedSnapshots[$0.name] == nil }
+    }
+
+    /// The timeline of an etcd cluster, by the cluster's hexadecimal id.
+    public subscript(clusterID: String?) -> Timeline? { self.timelines.first { $0.clusterID == clusterID } }
+
+    /// Which usable snapshots stay, and why; oldest first. Damaged snapshots are neither counted nor removed.
+    ///
+    /// Retention promises every restorable point from the oldest kept snapshot on. After a gap or a restore, the archive can be
+    /// replayed only from a later snapshot, so the first one of each such range stays too.
+    public func verdicts(of retention: Retention) -> [Retention.Verdict] {
+        var verdicts = retention.verdicts(on: self.usableSnapshots)
+        guard let oldest = verdicts.firstIndex(where: \.isKept) else { return verdicts }
+        let anchors = Set(self.timelines.flatMap(\.ranges).compactMap { $0.snapshots.first?.uri })
+        for place in verdicts.indices[oldest...] where !verdicts[place].isKept {
+            if anchors.contains(verdicts[place].snapshot.uri) { verdicts[place].reasons = [.recoveryWindow] }
+        }
+        return verdicts
+    }
+}

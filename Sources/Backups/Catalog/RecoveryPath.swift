@@ -1,0 +1,121 @@
+public import Domain
+public import Platform
+
+/// The files that a restore reads to reach a target. It opens no others, so a snapshot in cold storage does not stop a restore
+/// that starts from another one.
+public struct RecoveryPath: Sendable, Hashable {
+    /// The timeline's cluster id, hexadecimal.
+    public var clusterID: String
+    /// Nil if the WAL archive is replayed from the cluster's first entry.
+    public var snapshot: SnapshotManifest?
+    /// See ``Timeline/time(of:)``.
+    public var snapshotTime: Timestamp?
+    /// In order.
+    public var segments: [SegmentSummary] = []
+    /// What keeps the path from reaching the target, or for a revision may keep it; nil if nothing does.
+    public var gap: Timeline.Gap?
+
+    /// Whether the archive is not wanted, as opposed to not being there.
+    public var isSnapshotAlone = false
+
+    /// A path without files, for a restore that has other sources.
+    public init(clusterID: String) {
+        self.clusterID = clusterID
+    }
+
+    /// The last entry of its files.
+    public var lastEntry: UInt64 { max(self.snapshot?.contents.raftIndex ?? 0, self.segments.last?.last ?? 0) }
+}
+
+extension BackupCatalog {
+    /// The paths that may lead to a target, best first; none if it cannot be restored. There are several only where replaying
+    /// is the only way to find out: the archive's summaries have entries and times, but no revisions and no keys.
+    /// - Parameter clusterID: The timeline that counts as the newest; nil for the newest of the store.
+    public func paths(to target: RestoreTarget, preferring clusterID: String? = nil) -> [RecoveryPath] {
+        let newestFirst =
+            self.timelines.filter { $0.clusterID == clusterID }
+            + self.timelines.reversed().filter { $0.clusterID != clusterID }
+        switch target {
+        case .latest: return Self.latest(newestFirst).map { [$0] } ?? []
+        case .revision(let revision): return newestFirst.lazy.map { $0.paths(toRevision: revision) }.first { !$0.isEmpty } ?? []
+        case .time(let time):
+            // The end of an older timeline is not the state at a time when a newer one had begun.
+            let timeline = newestFirst.first { $0.startTime.map { $0 <= time } ?? ($0.path(toTime: time) != nil) }
+            return timeline?.path(toTime: time).map { [$0] } ?? []
+        case .beforeDelete: return newestFirst.lazy.map(\.pathsFromEachBase).first { !$0.isEmpty } ?? []
+        }
+    }
+
+    /// The end of the newest timeline that can be restored. Damage in a newer one is the path's gap.
+    private static func latest(_ newestFirst: [Timeline]) -> RecoveryPath? {
+        guard let place = newestFirst.firstIndex(where: { !$0.pathsFromEachBase.isEmpty }) else { return nil }
+        var path = newestFirst[place].pathsFromEachBase[0]
+        for newer in newestFirst[..<place].reversed() {
+            guard let snapshot = newer.damagedSnapshots.last else { continue }
+            path.gap = newer.gap(of: snapshot, after: path.lastEntry)
+        }
+        return path
+    }
+}
+
+extension Timeline {
+    /// A path from each usable snapshot to the next one or to the end of its range, newest first; then one from the first
+    /// entry.
+    public var pathsFromEachBase: [RecoveryPath] {
+        let fromStart = self.ranges.first?.isFromStart == true ? [self.path(from: nil)] : []
+        return self.snapshots.reversed().map { self.path(from: $0) } + fromStart
+    }
+
+    /// The path from a snapshot, or from the first entry, to the next usable snapshot or to the end of its range.
+    public func path(from snapshot: SnapshotManifest?) -> RecoveryPath {
+        var path = RecoveryPath(clusterID: self.clusterID)
+        path.snapshot = snapshot
+        path.snapshotTime = snapshot.map(self.time)
+        let index = snapshot?.contents.raftIndex ?? 0
+        let range = self.range(continuing: index)
+        let next = range?.snapshots.first { $0.contents.raftIndex > index }?.contents.raftIndex
+        // The segment with the snapshot's last entry is included: it has the time mark of that entry.
+        path.segments = range?.segments.filter { $0.last >= index && $0.after < next ?? .max } ?? []
+        if next == nil { path.gap = self.gap(after: range?.last ?? index) }
+        return path
+    }
+
+    /// Replays onto the newest snapshot at or before the revision. If the archive does not reach it, a later snapshot may still
+    /// have it in its history.
+    fileprivate func paths(toRevision revision: Int64) -> [RecoveryPath] {
+        var paths: [RecoveryPath] = []
+        if let base = self.snapshots.last(where: { $0.contents.reached <= revision }) {
+            paths.append(self.path(from: base))
+        } else if self.ranges.first?.isFromStart == true {
+            paths.append(self.path(from: nil))
+        }
+        let later = self.snapshots.first { $0.contents.reached > revision && $0.contents.compactRevision <= revision }
+        if let later {
+            var path = self.path(from: later)
+            (path.segments, path.gap, path.isSnapshotAlone) = ([], nil, true)
+            paths.append(path)
+        }
+        return paths
+    }
+
+    fileprivate func path(toTime time: Timestamp) -> RecoveryPath? {
+        let base = self.snapshots.last { self.time(of: $0) <= time }
+        let range = self.range(continuing: base?.contents.raftIndex ?? 0)
+        let windows = range?.windows ?? []
+        guard base != nil || range?.isFromStart == true && windows.contains(where: { $0.lowerBound <= time }) else {
+            return nil
+        }
+        var path = self.path(from: base)
+        if windows.contains(where: { $0.contains(time) }) || path.snapshotTime == time {
+            path.gap = nil
+        } else if let lost = path.segments.last(where: { $0.lacksTimes && $0.times.map { $0.lowerBound <= time } ?? true }) {
+            path.gap = Gap(
+                cause: .lostTimes, after: lost.after,
+                message: "time marks of \(lost.path) are damaged or missing, so its entries can be restored by revision only")
+        } else if path.gap?.cause == .damagedSnapshot {
+            let skipped = self.damagedSnapshots.last { $0.contents.raftIndex > path.lastEntry && self.time(of: $0) <= time }
+            path.gap = skipped.map { self.gap(of: $0, after: path.lastEntry) }
+        }
+        return path
+    }
+}

@@ -1,0 +1,72 @@
+public import Platform
+
+/// What is known about one segment of a WAL archive. A segment that is missing has a summary too, without entries.
+public struct SegmentSummary: Sendable, Hashable {
+    /// Why entries of a segment cannot be read.
+    public struct Damage: Sendable, Hashable {
+        /// The cause, without the name of the file.
+        public var reason: String
+        /// The last entry that the segment is known to have held. Nil if nothing records how many entries are lost.
+        public var lostThrough: UInt64?
+
+        public init(_ reason: String, lostThrough: UInt64?) {
+            self.reason = reason
+            self.lostThrough = lostThrough
+        }
+    }
+
+    /// The path of the archive's directory, and the name of the segment's file in it.
+    public var directory: String
+    public var name: String
+    /// The id of the etcd cluster that wrote the entries, hexadecimal.
+    public var clusterID: String
+    /// The entry before its first, and the last entry that can be read.
+    public var after: UInt64
+    public var last: UInt64
+    /// What follows `last`, if that is not the next segment or the end of the archive.
+    public var damage: Damage?
+    /// The first and the last time mark of its readable entries; nil if it has none, or they were not read.
+    public var times: ClosedRange<Timestamp>?
+    /// Whether time marks are lost, so that entries after `times` can be restored by revision but not by time.
+    public var lacksTimes = false
+    /// When the last entry of each snapshot in this segment was first seen, by the entry's index.
+    public var seenAt: [UInt64: Timestamp] = [:]
+    /// Whether every record was read and checked. Otherwise the summary comes from file names and time marks.
+    public var isVerified = false
+
+    public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
+        self.directory = directory
+        self.name = name
+        self.clusterID = clusterID
+        self.after = after
+        self.last = last
+    }
+
+    public var path: String { "\(self.directory)/\(self.name)" }
+}
+
+/// The files of a backup store that restores use.
+public struct StoreContents: Sendable, Hashable {
+    /// Oldest first, as ``SnapshotListing`` orders them.
+    public var snapshots: [SnapshotManifest]
+    /// In any order. A segment appears once for each place that has a copy.
+    public var segments: [SegmentSummary]
+
+    public init(snapshots: [SnapshotManifest], segments: [SegmentSummary] = []) {
+        self.snapshots = snapshots
+        self.segments = segments
+    }
+}
+
+/// Damage that reading the files has found, and that a listing does not show.
+public struct VerificationResults: Sendable, Hashable {
+    /// Why each damaged snapshot cannot be restored, by the snapshot's name.
+    public var damagedSnapshots: [String: String]
+    /// Each replaces the unverified summary of the same file.
+    public var damagedSegments: [SegmentSummary]
+
+    public init(damagedSnapshots: [String: String] = [:], damagedSegments: [SegmentSummary] = []) {
+        self.damagedSnapshots = damagedSnapshots
+        self.damagedSegments = damagedSegments
+    }
+}

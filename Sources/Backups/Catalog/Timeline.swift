@@ -1,0 +1,208 @@
+public import Platform
+
+/// The backups of one etcd cluster id. Every restore creates a new id, and so begins a new timeline.
+public struct Timeline: Sendable, Hashable {
+    /// Entries of the WAL archive that follow each other without a gap.
+    public struct WALRange: Sendable, Hashable {
+        /// The entry before its first, and its last.
+        public var after: UInt64
+        public var last: UInt64
+        /// The usable snapshots that it can be replayed onto, oldest first.
+        public var snapshots: [SnapshotManifest] = []
+        /// The times that can be restored from it, oldest first: more than one only where time marks are lost.
+        public var windows: [ClosedRange<Timestamp>] = []
+        /// The segments to read, in order, each from the copy that reaches furthest.
+        public var segments: [SegmentSummary] = []
+
+        /// Whether it begins with the cluster's first entry, so that it needs no snapshot.
+        public var isFromStart: Bool { self.after == 0 && self.last > 0 }
+    }
+
+    /// Data that was backed up or written, and cannot be restored.
+    public struct Gap: Sendable, Hashable {
+        public enum Cause: Sendable, Hashable {
+            /// A file of the WAL archive is damaged, missing or unreadable.
+            case damagedArchive
+            /// The entries were never archived.
+            case notArchived
+            /// The entries are there, but their time marks are not.
+            case lostTimes
+            /// A newer snapshot is damaged, and no archive has its entries.
+            case damagedSnapshot
+        }
+
+        public var cause: Cause
+        /// The last entry before the gap.
+        public var after: UInt64
+        /// One sentence without its full stop, which names the file.
+        public var message: String
+    }
+
+    /// Hexadecimal.
+    public let clusterID: String
+    /// Usable snapshots, oldest first.
+    public let snapshots: [SnapshotManifest]
+    /// Snapshots that cannot be restored, oldest first, and why each cannot, by its name.
+    public let damagedSnapshots: [SnapshotManifest]
+    let damageReasons: [String: String]
+    /// Oldest first.
+    public private(set) var ranges: [WALRange] = []
+    /// All copies of all segments.
+    let segments: [SegmentSummary]
+    private let seenAt: [UInt64: Timestamp]
+
+    init(_ clusterID: String, _ snapshots: [SnapshotManifest], _ segments: [SegmentSummary], damaged: [String: String]) {
+        let ordered = snapshots.enumerated()
+            .sorted { ($0.element.contents.raftIndex, $0.offset) < ($1.element.contents.raftIndex, $1.offset) }.map(\.element)
+        self.clusterID = clusterID
+        self.snapshots = ordered.filter { damaged[$0.name] == nil }
+        self.damagedSnapshots = ordered.filter { damaged[$0.name] != nil }
+        self.damageReasons = damaged
+        // Of two copies the one that reaches further comes first. Of equal ones a sound one, then a local one.
+        self.segments = segments.sorted { left, right in
+            if (left.after, left.last) != (right.after, right.last) {
+                return (left.after, right.last) < (right.after, left.last)
+            }
+            return (left.rank, left.path) < (right.rank, right.path)
+        }
+        self.seenAt = Dictionary(segments.flatMap { $0.seenAt.map { ($0.key, $0.value) } }, uniquingKeysWith: min)
+        self.ranges = self.makeRanges()
+    }
+
+    /// The last entry that any file holds or is known to have held.
+    public var lastKnownEntry: UInt64 {
+        let archived = self.segments.map { max($0.last, $0.damage?.lostThrough ?? 0) }
+        return (archived + (self.snapshots + self.damagedSnapshots).map(\.contents.raftIndex)).max() ?? 0
+    }
+
+    /// An upper bound of the revisions in its backups: each entry makes at most one.
+    public var highestRevision: Int64 {
+        let newest = (self.snapshots + self.damagedSnapshots).map(\.contents).max { $0.raftIndex < $1.raftIndex }
+        let entries = Int64(clamping: self.lastKnownEntry - (newest?.raftIndex ?? 0))
+        let (sum, overflow) = (newest?.reached ?? 1).addingReportingOverflow(entries)
+        return overflow ? .max : sum
+    }
+
+    /// The times that can be restored with the WAL archive, oldest first.
+    public var windows: [ClosedRange<Timestamp>] { self.ranges.flatMap(\.windows) }
+
+    /// The gaps of the WAL archive after the first point that can be restored, oldest first.
+    public var gaps: [Gap] {
+        let bases = self.snapshots.map(\.contents.raftIndex) + self.ranges.filter(\.isFromStart).map(\.after)
+        guard let first = bases.min() else { return [] }
+        let ends = (bases + self.ranges.map(\.last).filter { $0 >= first }).map { self.range(continuing: $0)?.last ?? $0 }
+        var seen: Set<String> = []
+        return Set(ends).sorted().compactMap { self.gap(after: $0) }
+            .filter { $0.cause != .damagedSnapshot && seen.insert($0.message).inserted }
+    }
+
+    /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
+    /// taken.
+    public func time(of snapshot: SnapshotManifest) -> Timestamp {
+        self.seenAt[snapshot.contents.raftIndex] ?? snapshot.labels.takenAt
+    }
+
+    /// The range that can be replayed onto a database whose last entry this is.
+    func range(continuing index: UInt64) -> WALRange? {
+        self.ranges.first { $0.after <= index && index <= $0.last }
+    }
+
+    /// What is lost if a restore ends with this entry, which ends a range or is in none; nil if nothing later is known.
+    func gap(after index: UInt64) -> Gap? {
+        let next = self.ranges.first { $0.after > index && $0.last > $0.after }
+        for segment in self.segments where segment.last <= next?.after ?? .max {
+            guard let damage = segment.damage else { continue }
+            // Damage of unknown extent is bounded by what was archived after it, or by a sound copy.
+            let bound = self.segments.first { other in
+                other.after > segment.last || other.after == segment.last && other.name > segment.name
+            }
+            let hasCopy = self.segments.contains { $0.name == segment.name && $0.last >= segment.last && $0.damage == nil }
+            guard damage.lostThrough ?? (hasCopy ? segment.last : bound?.after ?? .max) > index else { continue }
+            return Gap(
+                cause: .damagedArchive, after: index,
+                message: "the WAL archive is damaged after entry \(segment.last): \(segment.path): \(damage.reason)")
+        }
+        if let next {
+            return Gap(
+                cause: .notArchived, after: index,
+                message: "the WAL archive of cluster \(self.clusterID) has a gap before entry \(next.after + 1)")
+        }
+        return self.damagedSnapshots.last { $0.contents.raftIndex > index }.map { self.gap(of: $0, after: index) }
+    }
+
+    func gap(of damaged: SnapshotManifest, after index: UInt64) -> Gap {
+        Gap(
+            cause: .damagedSnapshot, after: index,
+            message: "the newer snapshot \(damaged.name) cannot be restored: \(self.damageReasons[damaged.name] ?? "")")
+    }
+
+    // MARK: Ranges
+
+    private func makeRanges() -> [WALRange] {
+        var ranges: [WALRange] = []
+        for segment in self.segments {
+            guard let range = ranges.last, segment.after <= range.last else {
+                ranges.append(WALRange(after: segment.after, last: segment.last, segments: [segment]))
+                continue
+            }
+            // An empty segment has the time marks of an idle cluster, and may have entries that are not marked yet.
+            guard segment.last > range.last || segment.after == range.last else { continue }
+            ranges[ranges.count - 1].last = max(range.last, segment.last)
+            ranges[ranges.count - 1].segments.append(segment)
+        }
+        let copies = Dictionary(grouping: self.segments, by: \.after)
+        return ranges.map { range in
+            var range = range
+            range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.contents.raftIndex) }
+            range.windows = self.windows(of: range, copies: copies)
+            return range
+        }
+    }
+
+    /// - Parameter copies: All segments, by the entry before their first.
+    private func windows(of range: WALRange, copies: [UInt64: [SegmentSummary]]) -> [ClosedRange<Timestamp>] {
+        let first = range.isFromStart ? range.segments.first?.times?.lowerBound : nil
+        guard let earliest = [first, range.snapshots.first.map(self.time)].compactMap(\.self).min() else { return [] }
+        var windows: [ClosedRange<Timestamp>] = []
+        var (start, end): (Timestamp?, Timestamp?) = (earliest, nil)
+        func close() {
+            if let start, let end, start <= end { windows.append(start...end) }
+        }
+        for segment in range.segments {
+            // Another copy may have later marks of the same entries.
+            for times in copies[segment.after, default: []].filter({ $0.last == segment.last }).compactMap(\.times) {
+                start = start ?? max(earliest, times.lowerBound)
+                end = max(end ?? times.upperBound, times.upperBound)
+            }
+            guard segment.lacksTimes else { continue }
+            close()
+            (start, end) = (nil, nil)
+        }
+        close()
+        return windows
+    }
+
+    // MARK: Order
+
+    /// Whether one of its snapshots has a manifest, and so a place in the chain of manifests.
+    var isChained: Bool { (self.snapshots + self.damagedSnapshots).contains { !$0.labels.cluster.isEmpty } }
+
+    /// The earliest time that a time mark or a manifest records; nil if there are only snapshots without manifests.
+    var startTime: Timestamp? {
+        let labelled = (self.snapshots + self.damagedSnapshots).filter { !$0.labels.cluster.isEmpty }
+        return (labelled.map(\.labels.takenAt) + self.segments.compactMap { $0.times?.lowerBound }).min()
+    }
+
+    /// Without times, revisions decide: a restore continues above all that it knows.
+    func precedes(_ other: Timeline) -> Bool {
+        if let own = self.startTime, let others = other.startTime { return own < others }
+        return self.highestRevision < other.highestRevision
+    }
+}
+
+extension SegmentSummary {
+    /// Lower for the copy that is better to read.
+    fileprivate var rank: Int {
+        (self.damage == nil ? 0 : 4) + (self.lacksTimes ? 2 : 0) + (SnapshotLocation.isInBucket(self.directory) ? 1 : 0)
+    }
+}

@@ -1,0 +1,50 @@
+internal import Platform
+internal import Recovery
+internal import Runtimes
+
+/// The database of a restore, built in full before any member is stopped. It lies in `.restore` of the cluster's data directory
+/// until the first member has it. Every call blocks.
+struct StagedData {
+    private let directory: String
+    private let disk: any Disk
+
+    init(_ cluster: ClusterPlace, disk: any Disk) {
+        self.directory = "\(cluster.dataDirectory)/.restore"
+        self.disk = disk
+    }
+
+    /// Where a database is built. One restore is built at a time.
+    var workDirectory: String { "\(self.directory)/work" }
+
+    /// Keeps a database that was built in the work directory, durably, in place of any other.
+    func keep(_ database: DatabaseFile, as name: String) throws(DiskError) {
+        let file = try self.disk.open(database.path, .readWrite)
+        try file.sync()
+        try file.close()
+        try self.disk.rename(database.path, to: "\(self.directory)/\(name)")
+        try self.disk.syncDirectory(self.directory)
+        try self.remove { $0 != name }
+    }
+
+    /// Nil if it is gone, as after the operator's pod was replaced.
+    func path(of name: String?) throws(DiskError) -> String? {
+        guard let name, try self.disk.stat("\(self.directory)/\(name)") != nil else { return nil }
+        return "\(self.directory)/\(name)"
+    }
+
+    /// Removes what was built in the work directory. A database that is kept stays.
+    func removeWork() throws(DiskError) {
+        try self.remove { $0.hasPrefix("work") }
+    }
+
+    func removeAll() throws(DiskError) {
+        try self.remove { _ in true }
+    }
+
+    private func remove(where isRemoved: (String) -> Bool) throws(DiskError) {
+        guard try self.disk.stat(self.directory) != nil else { return }
+        let names = try self.disk.list(self.directory)
+        for name in names where isRemoved(name) { try self.disk.removeTree("\(self.directory)/\(name)") }
+        if names.allSatisfy(isRemoved) { try self.disk.remove(self.directory) }
+    }
+}

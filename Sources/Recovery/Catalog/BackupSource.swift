@@ -1,0 +1,168 @@
+public import Backups
+public import Platform
+internal import WriteAheadLog
+
+/// Backups as the source of a restore: snapshots and WAL archives, among which the ``BackupCatalog`` chooses.
+public struct BackupSource: Sendable, Hashable {
+    /// Oldest first.
+    public var snapshots: [SnapshotManifest]
+    /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive.
+    public var archiveRoots: [String]
+    /// The clusters whose archives are read, hexadecimal; nil for all.
+    public var clusterIDs: Set<String>?
+    /// The cluster that counts as the newest, and that the other sources of the restore belong to.
+    public var currentClusterID: String?
+    public var results = VerificationResults()
+    /// Whether the target `latest` includes the WAL archive. Otherwise it is the newest usable snapshot alone.
+    public var replaysArchive = true
+    /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
+    public var skipsDamagedSnapshots = false
+    /// What a reader of the report must know about the store: a sentence each.
+    var notes: [String] = []
+    /// The first error that made a file unusable, which says more than "nothing to restore from".
+    var firstError: RecoveryError?
+
+    public init(snapshots: [SnapshotManifest], archiveRoots: [String]) {
+        self.snapshots = snapshots
+        self.archiveRoots = archiveRoots
+    }
+
+    /// Reads the manifests of a whole backup store; nil if the path is anything else. Blocks.
+    public init?(store path: String, disk: any Disk) throws(RecoveryError) {
+        let path = RecoverySource.withoutTrailingSlash(path)
+        guard let names = try Self.names(inStore: path, disk) else { return nil }
+        self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
+        var unlabelled: [String] = []
+        for file in SnapshotManifest.files(among: names).map({ "\(path)/\($0)" }) {
+            let manifest = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(file, disk: disk) }
+            guard let manifest else {
+                unlabelled.append(file)
+                continue
+            }
+            self.snapshots.append(manifest)
+            if !names.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
+        }
+        if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
+        self.snapshots = self.snapshots.oldestFirst
+    }
+
+    /// Whether a path is a backup store, and not a member's data or a directory of segments. Blocks.
+    public static func isStore(_ path: String, disk: any Disk) throws(RecoveryError) -> Bool {
+        try self.names(inStore: RecoverySource.withoutTrailingSlash(path), disk) != nil
+    }
+
+    private static func names(inStore path: String, _ disk: any Disk) throws(RecoveryError) -> [String]? {
+        try RecoveryError.onDisk { () throws(DiskError) -> [String]? in
+            guard try disk.stat(path)?.isDirectory == true else { return nil }
+            let names = try disk.list(path)
+            if names.contains(where: { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }) { return nil }
+            return names.contains("archive") || !SnapshotManifest.files(among: names).isEmpty ? names : nil
+        }
+    }
+
+    /// Adds the backups of another store.
+    mutating func merge(_ other: BackupSource) {
+        self.snapshots = (self.snapshots + other.snapshots).oldestFirst
+        self.archiveRoots += other.archiveRoots
+        self.results.damagedSnapshots.merge(other.results.damagedSnapshots) { first, _ in first }
+        self.notes += other.notes
+        self.firstError = self.firstError ?? other.firstError
+    }
+
+    /// The inventory that reads this source's archives.
+    public func inventory(on disk: any Disk) -> ArchiveInventory {
+        ArchiveInventory(disk: disk, snapshots: self.snapshots) { segment, disk throws(BackupError) in
+            do throws(RecoveryError) {
+                let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
+                let damage = facts.findings.first(where: \.isDamage)
+                // Entries behind the damage do not follow those before it.
+                let stretch = facts.stretches.first.flatMap { $0.firstIndex <= segment.after + 1 ? $0 : nil }
+                return (stretch?.lastIndex, damage.map { "at byte \($0.offset): \($0.what)" })
+            } catch {
+                throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
+            }
+        }
+    }
+
+    // MARK: Snapshots without a manifest
+
+    /// Adds files that `etcdctl snapshot save` wrote, or whose manifest is lost. Their members tell which cluster they are of.
+    private mutating func add(unlabelled files: [String], _ disk: any Disk) throws(RecoveryError) {
+        var clusters = self.snapshots.map { (id: $0.labels.clusterID, members: Set($0.contents.members)) }
+        var archived: [ArchivedCluster]?
+        for file in files {
+            guard var manifest = try self.describe(file, disk) else { continue }
+            let members = Set(manifest.contents.members)
+            if archived == nil, clusters.allSatisfy({ $0.members.isDisjoint(with: members) }) {
+                archived = try self.archivedClusters(disk)
+            }
+            // A pruned archive may name no member. It is the snapshot's only if it has the snapshot's last entry, no other
+            // snapshot claims it, and no other archive fits as well.
+            let unclaimed = (archived ?? []).filter { archive in
+                archive.members.isEmpty && archive.entries.contains(manifest.contents.raftIndex)
+                    && !clusters.contains { $0.id == archive.id }
+            }
+            let named = clusters + (archived ?? []).map { ($0.id, $0.members) }
+            let match = named.first { !$0.1.isDisjoint(with: members) }?.0 ?? (unclaimed.count == 1 ? unclaimed[0].id : nil)
+            manifest.labels.clusterID = match ?? "of \(manifest.name)"
+            clusters.append((manifest.labels.clusterID, members))
+            self.snapshots.append(manifest)
+        }
+    }
+
+    /// What a manifest would say; nil if the file is no database.
+    private mutating func describe(_ file: String, _ disk: any Disk) throws(RecoveryError) -> SnapshotManifest? {
+        do throws(RecoveryError) {
+            guard let database = try RecoverySource.open(file, disk: disk).database,
+                let look = try DatabaseLook(database, source: 0, disk: disk)
+            else { throw RecoveryError(.damaged, file, "it holds no data") }
+            let contents = SnapshotContents(
+                revision: look.revision, compactRevision: look.compactRevision, raftIndex: look.index, raftTerm: look.term,
+                keys: 0, rows: 0, members: look.members.map { String($0, radix: 16) })
+            return SnapshotManifest(
+                name: String(file.split(separator: "/").last ?? ""), uri: SnapshotLocation(path: file).uri,
+                labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: database.modified),
+                sizeBytes: database.imageSize, sha256: "", contents: contents, previous: "")
+        } catch {
+            guard !error.isStoreAway else { throw error }
+            self.notes.append("\(error); it has no manifest either, and is left out")
+            self.firstError = self.firstError ?? error
+            return nil
+        }
+    }
+
+    /// What the archive of one cluster shows of it.
+    private struct ArchivedCluster {
+        var id: String
+        /// The members that its entries mention.
+        var members: Set<String> = []
+        /// From the entry before its first to its last.
+        var entries: ClosedRange<UInt64>
+    }
+
+    private func archivedClusters(_ disk: any Disk) throws(RecoveryError) -> [ArchivedCluster] {
+        let inventory = self.inventory(on: disk)
+        var clusters: [String: ArchivedCluster] = [:]
+        for root in self.archiveRoots {
+            for segment in try RecoveryError.inStore({ () throws(BackupError) in try inventory.list(root, of: nil) }) {
+                var cluster = clusters[segment.clusterID] ?? .init(id: segment.clusterID, entries: segment.after...segment.last)
+                cluster.entries = min(cluster.entries.lowerBound, segment.after)...max(cluster.entries.upperBound, segment.last)
+                do throws(RecoveryError) {
+                    let ids = try RestoreEvidence.members(in: segment, disk: inventory.disk)
+                    cluster.members.formUnion(ids.map { String($0, radix: 16) })
+                } catch {
+                    guard !error.isStoreAway else { throw error }
+                }
+                clusters[segment.clusterID] = cluster
+            }
+        }
+        return clusters.values.sorted { $0.id < $1.id }
+    }
+}
+
+extension RecoveryError {
+    /// Runs a call of a backup store, with its errors as a recovery's.
+    static func inStore<Value>(_ body: () throws(BackupError) -> Value) throws(RecoveryError) -> Value {
+        do throws(BackupError) { return try body() } catch { throw RecoveryError(error) }
+    }
+}
