@@ -57,6 +57,8 @@ spec:
     store:
       directory:                     # or s3, a bucket: see s3.yaml
         path: ./backups/fullest      # ./backups/NAME when left out
+    # Only to start empty although the store has the backups of a lost cluster of this name: that cluster's uid.
+    supersedes: 7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77
     # Five fields: minute, hour, day of month, month, day of week. Lists, ranges, steps, names, @hourly and its like.
     # On demand only when left out.
     schedule: "*/30 * * * *"

@@ -131,7 +131,7 @@ public struct ChosenRuntime: Runtime {
     }
 
     public func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord? {
-        await (try? self.runtime(of: cluster))?.completed(record, of: cluster)
+        await (try? self.runtime(of: cluster))?.completed(record.managedByThisProcess, of: cluster)
     }
 
     public func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError) {

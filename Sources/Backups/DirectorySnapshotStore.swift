@@ -38,11 +38,17 @@ public struct DirectorySnapshotStore: SnapshotStore {
 
     public func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) { try await self.store.remove(manifests) }
 
-    public func keep(
-        _ record: [UInt8], unless isLater: @escaping @Sendable (_ found: [UInt8]) -> Bool
-    ) async throws(BackupError) {
-        try await self.store.keep(record, unless: isLater)
+    public func conflict(
+        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
+    ) async throws(BackupError) -> OwnershipConflict? {
+        try await self.store.conflict(of: owner, among: snapshots, claiming: claiming)
     }
 
-    public func removeRecord(of uid: String) async throws(BackupError) { try await self.store.removeRecord(of: uid) }
+    public func fenced(for writer: StoreWriter) -> any SnapshotStore { self.store.fenced(for: writer) }
+
+    public func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) {
+        try await self.store.keep(record, of: writer)
+    }
+
+    public func forget(_ uid: String) async throws(BackupError) { try await self.store.forget(uid) }
 }

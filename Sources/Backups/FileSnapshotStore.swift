@@ -35,16 +35,33 @@ public struct FileSnapshotStore: SnapshotStore {
         return try await self.threads.store.run { () throws(BackupError) in try directory.catalog().listing }
     }
 
-    public func keep(
-        _ record: [UInt8], unless isLater: @escaping @Sendable (_ found: [UInt8]) -> Bool
-    ) async throws(BackupError) {
-        let file = RecordFile(self.directory.files)
-        try await self.threads.store.run { () throws(BackupError) in try file.write(record, unless: isLater) }
+    public func conflict(
+        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
+    ) async throws(BackupError) -> OwnershipConflict? {
+        let files = self.directory.files
+        return try await self.threads.store.run { () throws(BackupError) in
+            try StoreOwners.conflict(of: owner, in: files, among: snapshots, claiming: claiming)
+        }
     }
 
-    public func removeRecord(of uid: String) async throws(BackupError) {
-        let file = RecordFile(self.directory.files)
-        try await self.threads.store.run { () throws(BackupError) in try file.remove(of: uid) }
+    public func fenced(for writer: StoreWriter) -> any SnapshotStore {
+        let directory = self.directory
+        return FileSnapshotStore(
+            files: FencedFiles(files: directory.files, writer: writer), path: directory.path, disk: directory.disk,
+            known: directory.known, inspect: self.inspect)
+    }
+
+    public func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) {
+        let files = FencedFiles(files: self.directory.files, writer: writer)
+        try await self.threads.store.run { () throws(BackupError) in try RecordFile.write(record, of: writer, to: files) }
+    }
+
+    public func forget(_ uid: String) async throws(BackupError) {
+        let files = self.directory.files
+        try await self.threads.store.run { () throws(BackupError) in
+            try RecordFile.remove(of: uid, from: files)
+            try StoreOwners.remove(uid, from: files)
+        }
     }
 
     public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {

@@ -1,37 +1,59 @@
+internal import YAML
+
 /// What a new controller needs to take a cluster over, kept beside the cluster's snapshots. The file is hidden, so that
 /// versions which do not know it pass over it.
+///
+/// The first cluster in a store has `.cluster.json`. Every other one has `.cluster.UID.json`: no cluster overwrites another's
+/// record, which may be the only way back to a lost cluster.
 public struct RecordFile: Sendable {
-    static let name = ".cluster.json"
+    private static let firstName = ".cluster.json"
     /// The largest size, in bytes.
     private static let limit = 16 << 20
 
-    private let files: any BackupFiles
-    private let path: String
+    public let uri: String
+    public let bytes: [UInt8]
 
-    /// - Parameter folder: Where the cluster's snapshots are: empty, or a name that ends with `/`.
-    public init(_ files: any BackupFiles, in folder: String = "") {
-        self.files = files
-        self.path = folder + Self.name
+    /// The cluster and term that the record is of; nil if it is damaged.
+    var entry: StoreOwners.Entry? { (try? Node.read(json: self.bytes)).flatMap { StoreOwners.Entry($0) } }
+
+    /// Whether a file name, without its folder, is that of a record.
+    public static func isRecord(_ name: some StringProtocol) -> Bool { name.hasPrefix(".cluster.") && name.hasSuffix(".json") }
+
+    /// The records in one folder of a store. Blocks.
+    /// - Parameter folder: Where the snapshots are: empty, or a name that ends with `/`.
+    public static func all(in files: any BackupFiles, folder: String = "") throws(BackupError) -> [RecordFile] {
+        var records: [RecordFile] = []
+        for file in try files.entries(folder) where self.isRecord(file.name.dropFirst(folder.count)) {
+            if let record = try self.read(file.name, in: files) { records.append(record) }
+        }
+        return records
     }
 
-    public var uri: String { "\(self.files.uri)/\(self.path)" }
-
-    /// Blocks. Nil where there is none.
-    public func read() throws(BackupError) -> [UInt8]? {
-        guard let file = try self.files.stat(self.path) else { return nil }
-        return try self.files.read(self.path, at: 0, count: min(Int(clamping: file.size), Self.limit))
+    private static func read(_ name: String, in files: any BackupFiles) throws(BackupError) -> RecordFile? {
+        guard try files.stat(name) != nil else { return nil }
+        return RecordFile(uri: "\(files.uri)/\(name)", bytes: try files.read(name, at: 0, count: self.limit))
     }
 
-    /// Blocks.
-    func write(_ record: [UInt8], unless isLater: (_ found: [UInt8]) -> Bool) throws(BackupError) {
-        let found = try self.read()
-        guard found != record, found.map(isLater) != true else { return }
-        try self.files.put(self.path, record, if: .always)
+    /// The name of a cluster's record, and the record if there is one already.
+    private static func locate(
+        _ uid: String, in files: any BackupFiles
+    ) throws(BackupError) -> (name: String, found: RecordFile?) {
+        let own = ".cluster.\(uid.filter { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") }).json"
+        if let found = try self.read(own, in: files) { return (own, found) }
+        let first = try self.read(self.firstName, in: files)
+        return first == nil || first?.entry?.uid == uid ? (self.firstName, first) : (own, nil)
     }
 
-    /// Removes it if it is of the cluster with this uid. Blocks.
-    func remove(of uid: String) throws(BackupError) {
-        guard !uid.isEmpty, let record = try self.read() else { return }
-        if String(decoding: record, as: UTF8.self).contains("\"\(uid)\"") { try self.files.remove([self.path]) }
+    /// Writes a cluster's record, unless the one in the store has a later term. Blocks.
+    static func write(_ record: [UInt8], of writer: StoreWriter, to files: any BackupFiles) throws(BackupError) {
+        let (name, found) = try self.locate(writer.uid, in: files)
+        guard found?.bytes != record, found?.entry?.term ?? 0 <= writer.term else { return }
+        try files.put(name, record, if: found == nil ? .absent : .always)
+    }
+
+    /// Removes the record of the cluster with this uid. Blocks.
+    static func remove(of uid: String, from files: any BackupFiles) throws(BackupError) {
+        let (name, found) = try self.locate(uid, in: files)
+        if found != nil { try files.remove([name]) }
     }
 }

@@ -2,23 +2,46 @@ internal import Platform
 
 /// Identifies the cluster that owns a snapshot, in a store that several clusters may share.
 public struct SnapshotOwner: Sendable, Hashable {
-    /// The mark of its snapshots.
-    public var uid: String
-    /// `default/orders`: the mark once the cluster was deleted, for the next one of that name.
-    public var key: String
+    /// What a cluster that is new to a store does about other clusters of its name that have backups there.
+    public enum Succession: Sendable, Hashable {
+        /// It writes next to them, and takes nothing from them.
+        case shares
+        /// It takes the store only from the cluster with this uid; from none if nil.
+        case supersedes(String?)
+        /// It takes the store from whichever cluster has it.
+        case supersedesAny
+    }
+
+    /// The cluster and its controller's term.
+    public var writer: StoreWriter
     /// Hexadecimal. Identifies older snapshots, which have no mark.
     public var clusterID: String?
+    public var succession = Succession.shares
+    /// Whether ``SnapshotStore/tend(_:)`` takes ownership of the store. Otherwise the first snapshot does.
+    public var claimsStore = false
+
+    /// The mark of its snapshots.
+    public var uid: String { self.writer.uid }
+    /// `default/orders`: the mark once the cluster was deleted, for the next one of that name.
+    public var key: String { self.writer.cluster }
+    /// `orders`
+    var name: String { self.key.split(separator: "/").last.map(String.init) ?? self.key }
 
     public init(uid: String, key: String, clusterID: String?) {
-        self.uid = uid
-        self.key = key
+        self.writer = StoreWriter(cluster: key, uid: uid)
         self.clusterID = clusterID
     }
 
-    /// Whether a snapshot without this cluster's mark belongs to it.
-    func mayTake(_ snapshot: SnapshotManifest) -> Bool {
+    /// Whether this cluster took the snapshot, or has marked it as its own.
+    func took(_ snapshot: SnapshotManifest) -> Bool {
         let labels = snapshot.labels
-        return labels.uid == self.key || labels.uid.isEmpty && self.clusterID.map { $0 == labels.clusterID } ?? false
+        return labels.uid.isEmpty ? self.clusterID == labels.clusterID : labels.uid == self.uid
+    }
+
+    /// Whether a snapshot without this cluster's mark belongs to it. A recovered cluster inherits nothing: the deleted cluster
+    /// may be an empty one that stood in for it, whose snapshots would pass for its newest.
+    func mayTake(_ snapshot: SnapshotManifest) -> Bool {
+        snapshot.labels.uid.isEmpty ? self.took(snapshot) : snapshot.labels.uid == self.key && self.writer.term == 0
     }
 
     /// Sorts all snapshots of a store into the cluster's own and others.
@@ -40,18 +63,56 @@ extension SnapshotReader {
 }
 
 extension SnapshotStore {
-    /// Lists the cluster's snapshots as ``SnapshotReader/list(of:)`` does, and marks those that have no mark of it yet.
+    public func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+        owner.share(of: try await self.listAll(for: owner))
+    }
+
+    /// All snapshots, and whether the cluster may write.
+    private func listAll(for owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+        var all = try await self.list()
+        do throws(BackupError) {
+            all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: false)
+        } catch {
+            guard error.code != .unavailable else { throw error }
+            // The snapshots can still be restored.
+            all.conflict = .unknown(error.message)
+        }
+        return all
+    }
+
+    /// Lists the cluster's snapshots as ``SnapshotReader/list(of:)`` does. If the cluster may write, it also takes ownership of
+    /// the store, and marks the snapshots that have no mark of it yet.
     public func tend(_ owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
-        let all = try await self.list()
-        for snapshot in all.snapshots where owner.mayTake(snapshot) {
+        var all = try await self.listAll(for: owner)
+        if all.conflict == nil, owner.claimsStore {
+            // A read-only or full store can still be restored from. The next snapshot reports why it cannot be written.
+            all.conflict = try? await self.conflict(of: owner, among: all.snapshots, claiming: true)
+        }
+        // A mark that came before the claim would make the cluster pass for one that already shares the store.
+        let mayMark = all.conflict == nil && (owner.claimsStore || owner.succession == .shares)
+        for snapshot in all.snapshots where mayMark && owner.mayTake(snapshot) {
             // A snapshot that cannot be marked now, as on a full disk, still counts, and is marked later.
-            try? await self.mark(snapshot, as: owner.uid)
+            try? await self.fenced(for: owner.writer).mark(snapshot, as: owner.uid)
         }
         return owner.share(of: all)
     }
 
-    /// Leaves the snapshots of a deleted cluster to the next one of its name.
+    /// Takes ownership of the store, and returns it for writing.
+    /// - Throws: ``BackupError/Code/refused`` if it belongs to another cluster or term.
+    public func claimed(by owner: SnapshotOwner) async throws(BackupError) -> any SnapshotStore {
+        if let conflict = try await self.conflict(of: owner, among: try await self.list().snapshots, claiming: true) {
+            throw BackupError(.refused, "the backup store is not written, because \(conflict)")
+        }
+        return self.fenced(for: owner.writer)
+    }
+
+    /// Leaves the snapshots of a deleted cluster to the next one of its name, and removes its record and its ownership. Does
+    /// nothing in a store that the cluster has lost.
     public func release(_ owner: SnapshotOwner) async throws(BackupError) {
-        for snapshot in try await self.list(of: owner).snapshots { try await self.mark(snapshot, as: owner.key) }
+        let listing = try await self.list(of: owner)
+        guard listing.conflict == nil else { return }
+        let store = self.fenced(for: owner.writer)
+        for snapshot in listing.snapshots { try await store.mark(snapshot, as: owner.key) }
+        try await store.forget(owner.uid)
     }
 }

@@ -25,19 +25,23 @@ public protocol SnapshotStore: SnapshotReader {
     /// Removes snapshots one after the other, in the order given, of each the manifest first. Refuses the last good one. What
     /// was removed before a failure stays removed.
     func remove(_ manifests: [SnapshotManifest]) async throws(BackupError)
-    /// Keeps the ``RecordFile`` of the cluster.
-    /// - Parameter isLater: Whether the one that is there is to stay.
-    func keep(_ record: [UInt8], unless isLater: @escaping @Sendable (_ found: [UInt8]) -> Bool) async throws(BackupError)
-    /// Removes it if it is of the cluster with this uid.
-    func removeRecord(of uid: String) async throws(BackupError)
+    /// Why the cluster may not write to the store; nil if it may. See ``StoreOwners``.
+    /// - Parameters:
+    ///   - snapshots: All snapshots in the store.
+    ///   - claiming: Whether to take ownership if it may.
+    func conflict(
+        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
+    ) async throws(BackupError) -> OwnershipConflict?
+    /// The same store, which refuses every change once the writer has lost it.
+    func fenced(for writer: StoreWriter) -> any SnapshotStore
+    /// Keeps the ``RecordFile`` of the writer's cluster.
+    func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError)
+    /// Removes the record and the ownership of the cluster with this uid.
+    func forget(_ uid: String) async throws(BackupError)
 }
 
 extension SnapshotStore {
     public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {}
-    public func keep(
-        _ record: [UInt8], unless isLater: @escaping @Sendable (_ found: [UInt8]) -> Bool
-    ) async throws(BackupError) {}
-    public func removeRecord(of uid: String) async throws(BackupError) {}
 
     public func remove(_ manifest: SnapshotManifest) async throws(BackupError) { try await self.remove([manifest]) }
 
@@ -53,6 +57,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var damaged: [String: String]
     /// Whole ones that are not of the cluster that was asked for, oldest first.
     public var others: [SnapshotManifest] = []
+    /// Why the cluster that was asked for may not write to the store; nil if it may.
+    public var conflict: OwnershipConflict?
 
     public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots

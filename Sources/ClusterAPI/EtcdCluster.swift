@@ -131,6 +131,9 @@ public struct EtcdOptions: Sendable, Hashable {
 /// `spec.backup`: when snapshots are taken, where they go, and how long they stay.
 public struct BackupSpec: Sendable, Hashable {
     public var store = BackupStoreSpec()
+    /// The uid of another cluster of this name whose store this one may take over. It names one cluster, so that a value left
+    /// in the spec does not approve an empty start after the next loss.
+    public var supersedes: String?
     /// Cron, five fields.
     public var schedule: String?
     /// An IANA zone name; UTC when nil.

@@ -240,6 +240,7 @@ private struct Alarm: Sendable {
             remedy: { name, condition in
                 switch condition.reason {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
+                case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost": ""
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
                 case "ArchiveBehind": "See whether the backup store is full or slow."
                 case "SnapshotOverdue": "See what it waits for: quorate describe ec \(name)"

@@ -45,6 +45,16 @@ public actor SpecFiles {
         self.folder = SpecFolder(sources, disk: disk, log: log)
     }
 
+    /// The clusters in spec files and directories, as they would be created. Nothing is applied, and errors are not reported.
+    public static func clusters(in sources: [String], disk: any Disk) -> [EtcdCluster] {
+        let folder = SpecFolder(sources, disk: disk, log: Logger(label: "specs") { _ in SwiftLogNoOpLogHandler() })
+        return folder.currentDocuments().compactMap { document in
+            guard case .cluster(var cluster)? = document.resource else { return nil }
+            cluster.complete(from: nil)
+            return cluster
+        }
+    }
+
     /// Reads and applies until the task is cancelled.
     public func follow(_ objects: ObjectStore) async {
         self.folder = self.makeFolder()

@@ -70,6 +70,13 @@ struct SpecFolder {
         return true
     }
 
+    /// What the files say now, without waiting for them to settle. Files that cannot be read are left out.
+    func currentDocuments() -> [ManifestDocument] {
+        self.sources.flatMap { (try? self.files(in: $0)) ?? [] }.flatMap { path in
+            (try? self.bytes(of: path)).map { Manifest.read($0, file: path).documents } ?? []
+        }
+    }
+
     /// The files that are not as they were at the last look: changed, new or gone. Looking for them changes nothing.
     func unread() -> [String] {
         let paths = Set(self.sources.flatMap { (try? self.files(in: $0)) ?? [] })

@@ -1,4 +1,5 @@
 internal import ClusterAPI
+internal import Operator
 internal import Platform
 
 /// What becomes of one object now that its files were read. A pure function decides it; the caller stores the record together
@@ -110,7 +111,7 @@ struct SpecTurn<Object: AdmittedResource> {
         do {
             if let refusal = question.refusal { throw refusal }
             let wanted = try Object(document: says.changing(existing.document, since: before), file: "")
-            let object = try Admission.replace(existing, with: wanted)
+            let object = try Admission.replace(existing, with: before == nil ? wanted.keepingStore(of: existing) : wanted)
             self.deed = object == existing ? .nothing : .changed(says.changes(since: before))
             self.record = heard
             self.object = object
@@ -173,6 +174,16 @@ struct SpecTurn<Object: AdmittedResource> {
 extension AdmittedResource {
     /// Whether it asks for something to be done once.
     static var isOrder: Bool { Self.self == EtcdSnapshot.self || Self.self == EtcdRestore.self }
+
+    /// A cluster that was recovered from a copy of its backup store stays with the copy when its spec file is first read: the
+    /// file still names the original store.
+    fileprivate func keepingStore(of existing: Self) -> Self {
+        guard var cluster = self as? EtcdCluster, let existing = existing as? EtcdCluster, let backup = existing.spec.backup,
+            RecoveredStore.isUsed(by: existing)
+        else { return self }
+        cluster.spec.backup?.store = backup.store
+        return cluster as? Self ?? self
+    }
 }
 
 extension AnyResource {

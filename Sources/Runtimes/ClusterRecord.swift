@@ -15,6 +15,8 @@ public struct ClusterRecord: Sendable, Hashable, Codable {
     public var authorities: String?
     /// Nil where its members are on no machines with agents.
     public var machines: MachinesRecord?
+    /// The controller that wrote the record; nil in records of earlier versions.
+    public var controller: ControllerIdentity?
 
     public init(cluster: String, uid: String, term: Int64, object: String, authorities: String?) {
         self.cluster = cluster

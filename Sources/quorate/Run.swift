@@ -147,7 +147,7 @@ struct Run: AsyncParsableCommand {
         let listen = try self.listenAddress()
         let keyFile = self.keyFile ?? "\(self.dataDir)/secrets.key"
         let recovery = try self.recovery.run(
-            dataDirectory: self.dataDir, stores: self.recovery.backupStores(among: self.allStores))
+            dataDirectory: self.dataDir, stores: self.recovery.backupStores(among: self.allStores), specs: self.specs)
         let options = try RunOptions(
             specs: self.specs, dataDirectory: self.dataDir, keyFile: keyFile,
             listen: listen, listenFiles: self.listenFiles(), store: self.stores,

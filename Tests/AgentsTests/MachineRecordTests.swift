@@ -118,7 +118,8 @@ struct MachineRecordTests {
                 #expect(try await takeover.find().first?.obstacle?.contains("--new-authority") == true)
                 takeover.replacesAuthorities = true
                 let found = try await takeover.find()
-                #expect(found.map(\.path) == ["a:\(file)"] && found.first?.obstacle == nil && found.first?.identity != nil)
+                #expect(found.map(\.path) == ["a:\(file)"] && found.first?.obstacle == nil)
+                #expect(found.first?.newAuthority != nil && found.first?.newAuthority != .replaced)
                 #expect(try await takeover.take(found, into: second.store) == ["default/orders was taken over"])
                 try await second.leads(term: 3) {
                     try await second.awaitsMachine()
@@ -180,8 +181,8 @@ struct MachineRecordTests {
             let kept = KeptRecord(record: record, path: "\(time):/x/cluster.json", members: ["orders-\(time)": true])
             return try #require(LostCluster(kept, isBesideMembers: true))
         }
-        #expect(LostCluster.choose(all).map(\.path) == ["2:/x/cluster.json"])
-        let report = LostCluster.report(LostCluster.choose(all), approval: "x")
+        #expect(try LostCluster.choose(all).map(\.path) == ["2:/x/cluster.json"])
+        let report = LostCluster.report(try LostCluster.choose(all), own: [], approval: "x")
         #expect(report.contains("  members: on the machines a, b"))
     }
 }

@@ -180,6 +180,7 @@ struct Maker {
             backup.timeZone = make.maybe {
                 $0.pick(["UTC", "Europe/Berlin", "Etc/GMT+3", "America/Argentina/Salta"])
             }
+            backup.supersedes = make.maybe { $0.pick(["0f3d", "7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77"]) }
             backup.suspend = make.pick([true, false])
             backup.archive = make.maybe { make in
                 var archive = ArchiveSpec()

@@ -38,6 +38,23 @@ struct SpecFilesTests {
         try await desk.store.close()
     }
 
+    @Test("A file that is read for the first time does not move a recovered cluster back to the original store")
+    func recoveredFromCopy() async throws {
+        let desk = try await SpecDesk()
+        await desk.look()
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup?.store.directory = DirectoryStoreSpec(path: "/copy")
+        RecoveredStore.mark(&cluster, spool: "")
+        _ = try await desk.objects.create(cluster)
+        for (path, used) in [("/original", "/copy"), ("/other", "/other")] {
+            try await desk.write(spec("orders", "replicas: 5, backup: {store: {directory: {path: \(path)}}}"))
+            let found = try await desk.cluster()?.spec
+            #expect(found?.replicas == 5 && found?.backup?.store.directory?.path == used)
+        }
+        try await desk.store.close()
+    }
+
     @Test("The labels of a file come and go with it; those of others stay")
     func labels() async throws {
         let desk = try await SpecDesk()

@@ -100,8 +100,9 @@ final class Writer: Sendable {
     /// The acknowledged keys that a cluster does not hold as they were written.
     /// - Parameter time: Only those are looked for that were acknowledged by then; all, if nil.
     func missing(at endpoints: [String], by time: Timestamp? = nil) async throws -> [String] {
-        let kept = try await Self.stored(self.connector, endpoints, as: self.credentials)
+        // First: the writer may still be running, and a key that is acknowledged after the read is not missing.
         let acknowledged = time.map { self.acknowledged(by: $0) } ?? Set(self.state.withLock { $0.acknowledged }.keys)
+        let kept = try await Self.stored(self.connector, endpoints, as: self.credentials)
         return acknowledged.sorted()
             .filter { kept[Self.key($0)] != Self.value($0) }.map(Self.key)
     }

@@ -1,5 +1,7 @@
 internal import ClusterAPI
 internal import EtcdAPI
+internal import EtcdClient
+internal import EtcdWire
 internal import Glibc
 internal import TestSupport
 internal import Testing
@@ -26,6 +28,9 @@ extension EndToEnd {
                 try await poll(within: .seconds(30), "\(record) names all members: \(Files.read(record))") {
                     before.memberNames.values.allSatisfy(Files.read(record).contains) ? () : nil
                 }
+                let refused = try await Quorate.run(
+                    ["run", "--recover", "--data-dir", "looking", "--listen", "127.0.0.1:1"] + Self.keys, in: stage.path)
+                #expect(refused.text.contains("cannot be taken over: its controller is still running"), "\(refused.text)")
                 let last = try await whilst([writer.run]) {
                     stage.controller.kill()
                     try Self.move("\(stage.path)/controller", to: "\(stage.path)/former")
@@ -98,6 +103,59 @@ extension EndToEnd {
                     #expect(try await writer.missing(at: after.endpoints) == [])
                 }
             }
+        }
+
+        @Test(
+            "TLS and users: the store and the spec file are enough, also after an ordinary start", .timeLimit(.minutes(1)))
+        func ordinaryStart() async throws {
+            try await Stage.play(.native) { stage in
+                var spec = stage.spec(replicas: 1)
+                (spec.tls, spec.rootPasswordFile) = ("{}", "password")
+                try Files.write("lost", to: "\(stage.path)/password")
+                try stage.write(spec)
+                let before = try await stage.awaitsSettled(1)
+                try await poll(within: .seconds(20), "authentication is enabled") {
+                    stage.controller.log.contains("AuthenticationEnabled") ? () : nil
+                }
+                let writer = Writer(stage.connector, before.endpoints, as: try await Self.root("lost", stage))
+                await writer.write(0..<20)
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
+                #expect(taken.exitCode == 0 && writer.acknowledged == 20, "\(taken.text)")
+                let path = "\(stage.path)/backups/orders/.cluster.json"
+                try await poll(within: .seconds(20), "the store has a record") { Files.exists(path) ? () : nil }
+
+                stage.controller.kill()
+                for pid in before.pids.values { kill(pid, SIGKILL) }
+                try await poll(within: .seconds(10), "the member exits") {
+                    before.pids.values.contains(where: Processes.isAlive) ? nil : ()
+                }
+                for name in ["controller", "data", "orders-client"] { try Files.remove("\(stage.path)/\(name)") }
+                try Files.write("new", to: "\(stage.path)/password")
+                let record = Files.read(path)
+                try await stage.controller.startAndWait()
+                let waiting = try await stage.awaits("it waits") { $0.condition("Available")?.reason == "ExistingBackups" }
+                #expect(waiting.status.members.isEmpty && Files.read(path) == record)
+                await stage.controller.stop()
+
+                try await stage.takesOver("controller", ["--new-authority"]) { stage in
+                    try await stage.awaits("quorum is lost") { $0.status.phase == .quorumLost }
+                    let restored = try await stage.quorate("restore", "orders", "--approve")
+                    #expect(restored.exitCode == 0, "\(restored.text)")
+                    let after = try await stage.awaits("it has a new snapshot") {
+                        $0.isSettled(1) && $0.status.backup.lastSnapshot?.clusterID == $0.status.clusterID
+                    }
+                    #expect(after.metadata.uid == before.metadata.uid)
+                    let credentials = try await Self.root("new", stage)
+                    let connection = stage.connector.connect(to: after.endpoints, timeout: .seconds(5), as: credentials)
+                    #expect(try await connection.range(RangeRequest(key: [0], rangeEnd: [0], countOnly: true)).count == 20)
+                }
+            }
+        }
+
+        private static func root(_ password: String, _ stage: Stage) async throws -> ClientCredentials {
+            var credentials = try await Self.credentials(stage)
+            credentials.user = UserLogin(name: "root", password: password)
+            return credentials
         }
 
         /// Without --approve it shows what it found, and changes nothing.

@@ -84,7 +84,8 @@ private final class Machine {
     static func source(_ commit: LogArchiver.Commit?) -> LogArchives.Source {
         LogArchives.Source(
             cluster: "default/orders/u1", root: Self.spool, bucket: .s3(S3Place(bucket: "etcd", prefix: "orders")),
-            log: "/m/member/wal", endpoints: [], commit: commit, maxLag: .seconds(5))
+            log: "/m/member/wal", endpoints: [], commit: commit, maxLag: .seconds(5),
+            writer: StoreWriter(cluster: "default/orders", uid: "u1"))
     }
 
     /// Another controller goes on with what is on this machine.
@@ -337,6 +338,44 @@ struct SentArchiveTests {
         let seen = try #require(await first.look())
         #expect(seen.position.index == 9 && seen.base.index == 0 && seen.failure == nil, "\(seen)")
         #expect(try bucket.archives == ["abc-0000000000000000"])
+    }
+
+    /// `.owners.json` after another controller has recovered the cluster.
+    private static let laterTerm = Array(#"{"owners":[{"cluster":"default/orders","uid":"u1","term":7}]}"#.utf8)
+
+    @Test("Nothing is sent to a bucket that another controller has taken over")
+    func lostBucketOwnership() async throws {
+        let bucket = OneBucket()
+        let machine = try Machine(bucket)
+        try machine.write(through: 3)
+        await machine.begin()
+        try bucket.memory.put(".owners.json", Self.laterTerm, if: .always)
+        let before = try bucket.memory.list("")
+        try machine.write(through: 9)
+        for _ in 0..<4 {
+            machine.clock.advance(.seconds(3))
+            await machine.look()
+            await machine.send()
+        }
+        #expect(try bucket.memory.list("") == before)
+        #expect(await machine.look()?.failure?.contains("another controller took over") == true)
+    }
+
+    @Test("Nothing is archived in a directory that another controller has taken over")
+    func lostDirectoryOwnership() async throws {
+        let machine = try Machine(OneBucket())
+        var source = Machine.source(nil)
+        source.bucket = nil
+        let follower = LogArchiveFollower(source, disk: machine.disk)
+        for index: UInt64 in [3, 9] {
+            try machine.write(through: index)
+            source.commit = .init(index: index, at: machine.clock.now())
+            _ = await follower.redirect(to: source)
+            _ = await follower.round(now: machine.clock.now())
+            try machine.disk.replace("/backups/.owners.json", with: Self.laterTerm)
+        }
+        let seen = try #require(await follower.observation)
+        #expect(seen.position.index == 3 && seen.failure?.contains("another controller took over") == true)
     }
 
     // MARK: Reading it

@@ -87,14 +87,14 @@ struct RecoverTests {
         let cluster = Self.cluster()
         let beside = try #require(LostCluster(Self.kept(cluster), isBesideMembers: true))
         let stored = try #require(LostCluster(Self.kept(cluster, at: "file:///b/.cluster.json"), isBesideMembers: false))
-        #expect(LostCluster.choose([stored, beside]).map(\.path) == [beside.path])
-        #expect(LostCluster.choose([beside, stored]).map(\.path) == [beside.path])
+        #expect(try LostCluster.choose([stored, beside]).map(\.path) == [beside.path])
+        #expect(try LostCluster.choose([beside, stored]).map(\.path) == [beside.path])
         let taken = stored.taken(at: Timestamp(seconds: 1)).cluster
         let newer = try #require(LostCluster(Self.kept(taken, at: "file:///c/.cluster.json"), isBesideMembers: false))
-        #expect(LostCluster.choose([beside, newer, stored]).map(\.path) == [newer.path])
+        #expect(try LostCluster.choose([beside, newer, stored]).map(\.path) == [newer.path])
         // An earlier cluster of the name is only in a store.
         let other = try #require(LostCluster(Self.kept(Self.cluster("u0"), at: "file:///d"), isBesideMembers: false))
-        let both = LostCluster.choose([other, beside])
+        let both = try LostCluster.choose([other, beside])
         #expect(both.map { $0.obstacle == nil } == [true, false])
     }
 
@@ -238,7 +238,7 @@ struct RecoverTests {
         var takeover = Self.takeover(disk)
         takeover.replacesAuthorities = true
         let lost = takeover.obstacles([try #require(LostCluster(kept, isBesideMembers: true))])
-        #expect(lost.first?.obstacle == nil && lost.first?.identity == server)
+        #expect(lost.first?.obstacle == nil && lost.first?.newAuthority == .rotated(identity: server))
         #expect(try await takeover.take(lost, into: store) == ["default/orders was taken over"])
         let object = try #require(try await ObjectStore(store).get(EtcdCluster.self, key: cluster.storeKey))
         let after = ClusterAuthorities(store: store, keyFile: "/keys", disk: disk, clock: SystemClock())

@@ -27,8 +27,8 @@ public final class PiecedFiles: BackupFiles {
     /// How often pieces that vanish while they are read are looked for again.
     private static let attempts = 3
 
-    private let files: any BackupFiles
-    private let readsAtOnce: Int
+    let files: any BackupFiles
+    let readsAtOnce: Int
     /// Those that were read last stand last. At most one has its bytes.
     private let chains = Mutex<[PieceChain]>([])
 

@@ -198,6 +198,10 @@ extension BackupSpec: Fielded {
     mutating func fields(_ list: inout Fields) {
         list.field("store", &self.store, .object, "Where snapshots are kept.")
         list.field(
+            "supersedes", &self.supersedes, .text,
+            "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take "
+                + "over the store; the earlier backups are kept.")
+        list.field(
             "schedule", &self.schedule, .cron, "When snapshots are taken: cron, five fields; on demand only when left out.")
         list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")

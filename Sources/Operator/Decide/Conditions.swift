@@ -50,6 +50,7 @@ struct Conditions {
             }
             return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
+        if let notice = self.draft.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
         if let withheld = self.withheld("Available") { return withheld }
         if let kept = self.kept("Available") { return kept }
         if let failure = self.failure { return self.make("Available", .false, failure.reason, failure.message) }
@@ -114,6 +115,9 @@ struct Conditions {
     }
 
     private func backupReady() -> Condition {
+        if let problem = self.draft.ownershipProblem {
+            return self.make("BackupReady", .false, problem.reason, problem.message)
+        }
         if let problem = self.draft.storeProblem { return self.make("BackupReady", .unknown, problem.reason, problem.message) }
         if let failure = self.status.backup.lastFailure {
             return self.make("BackupReady", .false, "SnapshotFailed", failure)

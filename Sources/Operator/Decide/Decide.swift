@@ -8,6 +8,7 @@ public func decide(_ input: DecisionInput) -> Decision {
     draft.completeGrownRestores()
     draft.followProof()
     draft.endOrders()
+    draft.reportStoreOwnership()
     draft.followRestartOrder()
     for rule in rules {
         if let turn = rule(&draft) { return draft.decision(turn) }
@@ -33,6 +34,8 @@ private let rules: [@Sendable (inout Draft) -> Turn?] = [
     { $0.withholdRestore() ? nil : $0.beginRestore() },
     // Nothing is made for a cluster that runs already before somebody approved that it is taken over.
     { $0.adopt() },
+    // An empty cluster must not silently take the place of a lost one.
+    { $0.waitForBackupStore() },
     // What is started needs its certificates.
     { $0.issueCertificates() },
     // Members must have formed a cluster before there is one to look after.
@@ -52,7 +55,7 @@ private let rules: [@Sendable (inout Draft) -> Turn?] = [
     // Until then everybody may read and write.
     { $0.isAdopting ? nil : $0.keepUsers() },
     // What is written after a restore is in no backup yet, and growing takes long.
-    { $0.takeFirstSnapshot() },
+    { $0.ownsStore ? $0.takeFirstSnapshot() : nil },
     // A missing member costs more than an old option.
     { $0.changeMembership() },
     // Members cannot all be of a later release than the cluster.
@@ -61,11 +64,11 @@ private let rules: [@Sendable (inout Draft) -> Turn?] = [
     // Members that run as the spec says know the newest authority.
     { $0.isAdopting ? nil : $0.rotateAuthorities() },
     // A snapshot burdens a member: it waits until the members are what they should be.
-    { $0.takeSnapshots() },
+    { $0.ownsStore ? $0.takeSnapshots() : nil },
     // The newest is worth the most.
     { $0.proveSnapshots() },
     // Old snapshots go after new ones have come.
-    { $0.removeSnapshots() },
+    { $0.ownsStore ? $0.removeSnapshots() : nil },
     // A member that is added is a better use of the disk's time.
     { $0.clearRemoved() },
     // Compaction frees the pages that defragmentation gives back.

@@ -116,7 +116,8 @@ actor ArchiveSender {
             guard let files = try self.buckets?.files(of: self.bucket) else {
                 throw BackupError(.refused, "\(self.bucket.path): there are no buckets here")
             }
-            return files as? PiecedFiles ?? PiecedFiles(files)
+            let pieced = files as? PiecedFiles ?? PiecedFiles(files)
+            return self.route.writer.map { pieced.fenced(for: $0) } ?? pieced
         } catch {
             throw ArchiveError(error.message)
         }

@@ -129,16 +129,14 @@ extension LiveHands {
             // Another controller has the cluster, and archives its log. A full disk is reported by others.
             if error.code == .refused { return await self.archives.end(cluster.storeKey) }
         }
-        guard observed.runtimeFailure == nil, cluster.spec.backup != nil, observed.snapshots?.snapshots.isEmpty == false
+        guard observed.runtimeFailure == nil, cluster.spec.backup != nil, let listing = observed.snapshots,
+            !listing.snapshots.isEmpty, listing.conflict == nil
         else { return }
         let sent = SentRecords.Sent(record: record, place: places.backups)
         guard self.sentRecords.begin(sent, now: self.clock.uptime()) else { return }
         let store = self.store(places.backups)
         let write = { @Sendable () async in
-            // A machine that was given up may come back with its members. Its controller has not heard of the later one.
-            let kept: Void? = try? await store.keep(record.fileBytes) { found in
-                (try? ClusterRecord(file: found)).map { $0.uid == record.uid && $0.term > record.term } ?? false
-            }
+            let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.writer)
             self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
         }
         guard places.backups.isInBucket else { return await write() }

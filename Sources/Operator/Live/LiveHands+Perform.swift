@@ -66,7 +66,7 @@ extension LiveHands {
             return .snapshot(try await self.takeSnapshot(name, labels, endpoint, places, report))
         case .removeSnapshots(let manifests):
             defer { self.listings.change(places.backups) }
-            try await self.store(places.backups).remove(manifests)
+            try await self.store(places.backups).claimed(by: places.snapshotOwner).remove(manifests)
         case .clearRemoved(let data):
             try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
         case .discardStagedData:
@@ -200,7 +200,6 @@ extension LiveHands {
         let store = self.store(places.backups)
         let release = { @Sendable () async in
             _ = try? await store.release(places.snapshotOwner)
-            _ = try? await store.removeRecord(of: places.cluster.uid)
         }
         guard places.backups.isInBucket else { return await release() }
         await within(.seconds(10), self.clock, release)
@@ -210,8 +209,8 @@ extension LiveHands {
     private func takeSnapshot(
         _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: Places, _ report: @escaping Report
     ) async throws -> SnapshotManifest {
-        let store = self.store(places.backups)
         defer { self.listings.change(places.backups) }
+        let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
         let own = try await store.list(of: places.snapshotOwner).snapshots
         if let done = own.first(where: { $0.name == name }) { return done }
         let connection = self.connect([endpoint])

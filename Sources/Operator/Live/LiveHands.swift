@@ -114,7 +114,7 @@ extension LiveEyes {
     private func archive(
         of cluster: EtcdCluster, _ places: Places, _ observed: ObservedCluster, _ observedAt: Timestamp
     ) async -> ArchiveObservation? {
-        guard let spec = cluster.spec.backup?.archive else {
+        guard let spec = cluster.spec.backup?.archive, observed.snapshots?.conflict == nil else {
             return await self.archives.state(of: cluster.storeKey, following: nil)
         }
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
@@ -130,7 +130,8 @@ extension LiveEyes {
             credentials: self.credentials[member.place.clientURL],
             commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) },
             maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil)
+            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil,
+            writer: places.snapshotOwner.writer)
         return await self.archives.state(of: cluster.storeKey, following: source)
     }
 

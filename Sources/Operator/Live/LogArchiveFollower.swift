@@ -62,6 +62,7 @@ actor LogArchiveFollower {
         self.now = now
         guard !self.isClosed, !self.awaitsBucket else { return pause }
         do throws(ArchiveError) {
+            try self.requireOwnership()
             let progress = try self.archiver.round(
                 following: self.source.log, commit: self.source.commit, now: now)
             // What is in a bucket is removed there by whoever sends, and here once it has arrived.
@@ -78,6 +79,19 @@ actor LogArchiveFollower {
             }
             self.local?.failure = error.message
             return max(pause, .seconds(1))
+        }
+    }
+
+    /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.
+    private func requireOwnership() throws(ArchiveError) {
+        guard self.source.bucket == nil, let writer = self.source.writer, let slash = self.source.root.lastIndex(of: "/")
+        else { return }
+        do throws(BackupError) {
+            try writer.requireOwnership(of: DirectoryFiles(path: String(self.source.root[...slash]), disk: self.disk))
+        } catch {
+            // Releases the archive's lock for the new owner.
+            if error.code == .refused { self.archiver.close() }
+            throw ArchiveError(error.message)
         }
     }
 

@@ -54,6 +54,8 @@ public final class LogArchives: Sendable {
         var maxLag: Duration
         /// What is to stay in the archives; nil while that is not certain.
         var kept: KeptSnapshots?
+        /// Who must own the backup store for the archive there to be changed; nil to skip that check.
+        var writer: StoreWriter?
 
         /// What is archived, and how it gets where: when that changes, it is begun anew.
         struct Route: Sendable, Hashable {
@@ -62,13 +64,15 @@ public final class LogArchives: Sendable {
             var bucket: BackupPlace?
             /// For how long an entry may wait to be sent.
             var patience: Duration?
+            var writer: StoreWriter?
         }
 
         var route: Route {
             // The rest is for the way there, and for the store's answer.
             let patience = min(self.maxLag * 3 / 5, .seconds(60))
             return Route(
-                cluster: self.cluster, root: self.root, bucket: self.bucket, patience: self.bucket == nil ? nil : patience)
+                cluster: self.cluster, root: self.root, bucket: self.bucket, patience: self.bucket == nil ? nil : patience,
+                writer: self.writer)
         }
     }
 

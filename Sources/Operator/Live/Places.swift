@@ -9,7 +9,7 @@ public struct Places: Sendable, Hashable {
     public var cluster: ClusterPlace
     /// Where snapshots are kept.
     public var backups: BackupPlace
-    /// The snapshot store's directory; where that is elsewhere, the one that a cluster without a store in its spec has.
+    /// The snapshot store's directory; for a bucket, the local directory that has the spool.
     let backupDirectory: String
     /// Whether members are asked for the hash of their keys when a snapshot is taken, to prove it by.
     let comparesKeys: Bool
@@ -20,13 +20,10 @@ public struct Places: Sendable, Hashable {
     /// Where the archives of the cluster's log are read: beside the snapshots.
     var archives: String { "\(self.backups.path)/archive" }
     /// The directory in which they are written. From there they are sent to a store that is elsewhere.
-    var spool: String { "\(self.backupDirectory)/archive" }
+    public var spool: String { "\(self.backupDirectory)/archive" }
 
-    /// Whose snapshots there are this cluster's.
-    var snapshotOwner: SnapshotOwner {
-        SnapshotOwner(
-            uid: self.cluster.uid, key: self.cluster.key, clusterID: self.cluster.clusterID)
-    }
+    /// Whose snapshots there are this cluster's, and on what terms it writes to the store.
+    public let snapshotOwner: SnapshotOwner
 
     /// - Parameter base: Where relative paths start if nothing was recorded yet.
     public init(_ cluster: EtcdCluster, base: String = "/") {
@@ -51,9 +48,11 @@ public struct Places: Sendable, Hashable {
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
         let store = spec.backup?.store
-        self.backupDirectory = Self.absolute(store?.directory?.path ?? "./backups/\(own)", base)
+        self.backupDirectory = Self.absolute(
+            store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", base)
         self.backups =
             store?.s3.map { .s3(S3Place($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
+        self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
     }
 
     /// The file with the password of etcd's user root; nil where the spec names none.
@@ -79,6 +78,23 @@ extension EtcdCluster {
         if let adoptee { return adoptee }
         guard let adoption = self.status.adoption, adoption.completedAt != nil else { return nil }
         return self.spec.bootstrap?.adopt ?? adoption.source
+    }
+}
+
+extension SnapshotOwner {
+    fileprivate init(_ cluster: EtcdCluster, at place: ClusterPlace, store: BackupPlace) {
+        self.init(uid: place.uid, key: place.key, clusterID: place.clusterID)
+        let (spec, status) = (cluster.spec, cluster.status)
+        self.writer.term = place.term ?? 0
+        self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
+        guard let backup = spec.backup else { return }
+        // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
+        let hasChosenData =
+            spec.bootstrap?.restore != nil || spec.bootstrap?.adopt != nil || status.operation?.type == .restore
+            || status.lastRestore != nil
+        self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
+        // A cluster that is still waiting to be created takes nothing from another.
+        self.claimsStore = status.token != nil || status.clusterID != nil
     }
 }
 

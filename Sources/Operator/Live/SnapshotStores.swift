@@ -52,4 +52,10 @@ private struct ClosedStore: SnapshotStore {
     ) async throws(BackupError) { throw self.error }
     func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) { throw self.error }
     func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) { throw self.error }
+    func conflict(
+        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
+    ) async throws(BackupError) -> OwnershipConflict? { throw self.error }
+    func fenced(for writer: StoreWriter) -> any SnapshotStore { self }
+    func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) { throw self.error }
+    func forget(_ uid: String) async throws(BackupError) { throw self.error }
 }

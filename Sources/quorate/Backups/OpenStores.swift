@@ -70,6 +70,11 @@ final class OpenStores: BackupStores {
         }
     }
 
+    /// The endpoint that the environment gives buckets without one; empty for AWS.
+    static var defaultEndpoint: String {
+        ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].compactMap { self.environment[$0] }.first { !$0.isEmpty } ?? ""
+    }
+
     /// What clients of buckets look for in the environment.
     private static var environment: [String: String] {
         let names = [

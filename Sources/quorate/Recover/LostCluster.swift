@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterAPI
 internal import Domain
 internal import Operator
@@ -13,10 +14,22 @@ struct LostCluster: Sendable {
     var path: String
     /// Whether each member runs that has a place beside the record; nil where it was found in a backup store.
     var members: [String: Bool]?
-    /// A certificate of one of its members with its key, PEM, where the cluster is to get another authority.
-    var identity: String?
+    /// The backup store in which a record of it was found; nil if there was none.
+    var store: FoundStore?
+    /// The store that its record names, if it is to use ``store`` instead.
+    var originalStore: BackupPlace?
+    /// How it gets a new CA; nil if it keeps its CA.
+    var newAuthority: NewAuthority?
     /// Why it cannot be taken over; nil where it can.
     var obstacle: String?
+
+    enum NewAuthority: Hashable {
+        /// Members learn to trust the new CA while they run. Until then the controller presents this certificate of a member,
+        /// with its key, in PEM.
+        case rotated(identity: String)
+        /// Too few members are left to form a quorum, so the new CA issues all certificates from the start.
+        case replaced
+    }
 
     /// `default/orders`
     var name: String { self.record.cluster }
@@ -50,9 +63,8 @@ struct LostCluster: Sendable {
     /// Machines with agents that its members are on.
     var machines: [String] { Set(self.cluster.status.members.map(\.host)).subtracting([""]).sorted() }
 
-    /// Of several records, the one to go by for each cluster: the newest; of two that are as new, the one beside members. Two
-    /// clusters of one name cannot both be taken over.
-    static func choose(_ all: [LostCluster]) -> [LostCluster] {
+    /// Of several records, the one to go by for each cluster: the newest; of two that are as new, the one beside members.
+    static func newest(_ all: [LostCluster]) -> [LostCluster] {
         var chosen: [String: LostCluster] = [:]
         for one in all {
             guard let other = chosen[one.record.uid] else {
@@ -63,24 +75,51 @@ struct LostCluster: Sendable {
             let (age, otherAge) = (one.age, other.age)
             let isNewer = age > otherAge
             let isNearer = age == otherAge && one.members != nil && other.members == nil
-            if isNewer || isNearer { chosen[one.record.uid] = one }
+            var winner = isNewer || isNearer ? one : other
+            let loser = isNewer || isNearer ? other : one
+            winner.store = winner.store ?? loser.store
+            // The record in a copy of a store may name a controller that has been restarted since.
+            if loser.record.controller?.isRunningHere == true { winner.record.controller = loser.record.controller }
+            chosen[one.record.uid] = winner
         }
-        let clusters = chosen.values.sorted { ($0.name, $0.path) < ($1.name, $1.path) }
+        return chosen.values.sorted { ($0.name, $0.path) < ($1.name, $1.path) }
+    }
+
+    /// The clusters to take over, with the reason for each that cannot be.
+    /// - Parameter names: The clusters that the user named; empty for all.
+    static func choose(_ all: [LostCluster], named names: [String] = []) throws(CommandError) -> [LostCluster] {
+        let clusters = try self.named(names, among: self.newest(all))
         return clusters.map { cluster in
-            let others = clusters.filter { $0.name == cluster.name && $0.record.uid != cluster.record.uid }
-            guard let other = others.first, cluster.obstacle == nil else { return cluster }
-            // What a store has of an earlier cluster of the name does not stand in the way of one that has members.
-            if cluster.members?.isEmpty == false, others.allSatisfy({ $0.members?.isEmpty != false }) { return cluster }
             var cluster = cluster
-            cluster.obstacle = "there is another cluster of this name, \(other.path): move one of the two files away"
+            if names.isEmpty, let controller = cluster.runningController {
+                cluster.obstacle =
+                    "its controller is still running on this machine (pid \(controller.pid)). Stop that controller, or name "
+                    + "the cluster to take it anyway: --clusters \(cluster.name)"
+            }
+            // Two clusters of one name cannot both be taken over.
+            let rival = clusters.first {
+                $0.name == cluster.name && $0.record.uid != cluster.record.uid && $0.rank >= cluster.rank
+            }
+            if let rival, cluster.obstacle == nil {
+                cluster.obstacle =
+                    "there is another cluster of this name, \(rival.path). To take this one: --clusters \(cluster.record.uid)"
+            }
             return cluster
         }
     }
 
-    /// The clusters that a person names, with their namespace or without it; all where none is named.
+    /// Among clusters of one name, one with members goes first, and one that was superseded in its store goes last.
+    private var rank: Int { self.members?.isEmpty == false ? 2 : self.store?.isSuperseded == true ? 0 : 1 }
+
+    /// Its controller, if that is another process that is running on this machine.
+    private var runningController: ControllerIdentity? {
+        self.record.controller.flatMap { $0 != ControllerIdentity.current && $0.isRunningHere ? $0 : nil }
+    }
+
+    /// The clusters that a person names: by name, with or without the namespace, or by uid. All where none is named.
     static func named(_ names: [String], among found: [LostCluster]) throws(CommandError) -> [LostCluster] {
         func isMeant(_ cluster: LostCluster, by name: String) -> Bool {
-            name == cluster.name || name == cluster.cluster.metadata.name
+            name == cluster.name || name == cluster.cluster.metadata.name || name == cluster.record.uid
         }
         if let missing = names.first(where: { name in !found.contains { isMeant($0, by: name) } }) {
             let names = found.map(\.name).joined(separator: ", ")
@@ -95,7 +134,7 @@ struct LostCluster: Sendable {
         var cluster = self.cluster
         let term = max(self.record.term + 1, now.nanoseconds / 1000)
         cluster.metadata.annotations[termAnnotation] = String(term)
-        let record = ClusterRecord(cluster, authorities: self.record.authorities)
+        let record = ClusterRecord(cluster, authorities: self.record.authorities).managedByThisProcess
         // No member was started by this: one without an engine is not told of as running again.
         for index in cluster.status.members.indices { cluster.status.members[index].engine = "" }
         return (cluster, record)
@@ -104,8 +143,10 @@ struct LostCluster: Sendable {
 
 extension LostCluster {
     /// What was found, as `quorate run --recover` shows it.
-    /// - Parameter approval: The command that takes them over.
-    static func report(_ clusters: [LostCluster], approval: String) -> [String] {
+    /// - Parameters:
+    ///   - own: What the controller writes for itself, one place each.
+    ///   - approval: The command that takes them over.
+    static func report(_ clusters: [LostCluster], own: [String], approval: String) -> [String] {
         guard !clusters.isEmpty else { return [] }
         var lines: [String] = []
         for cluster in clusters {
@@ -119,11 +160,34 @@ extension LostCluster {
                 lines.append("  members: on the machines \(cluster.machines.joined(separator: ", "))")
             }
             if cluster.cluster.metadata.deletionTimestamp != nil { lines.append("  it was being deleted: that goes on") }
-            if cluster.identity != nil { lines.append("  its key file is lost: it gets another certificate authority") }
-            if let obstacle = cluster.obstacle { lines.append("  cannot be taken over: \(obstacle)") }
+            if cluster.newAuthority != nil {
+                lines.append("  its key file is lost: it gets another certificate authority, and clients need new certificates")
+            }
+            if let controller = cluster.runningController, cluster.obstacle == nil {
+                lines.append("  its controller is still running on this machine (pid \(controller.pid)), and will lose it")
+            }
+            lines += cluster.obstacle.map { ["  cannot be taken over: \($0)"] } ?? cluster.writtenPlaces
         }
         guard clusters.contains(where: { $0.obstacle == nil }) else { return lines }
-        return lines + ["", "Nothing was changed. To take them over:  \(approval)"]
+        lines += [""] + own.map { "The controller will write: \($0)" }
+        return lines + ["Nothing was changed. To take them over:  \(approval)"]
+    }
+
+    /// Every place that is written for the cluster once it is taken over, as lines of the report.
+    private var writtenPlaces: [String] {
+        let places = Places(self.cluster)
+        let backup = self.cluster.spec.backup
+        var written = [
+            self.cluster.spec.runtime.hosts == nil
+                ? "\(places.cluster.dataDirectory) (members' data)"
+                : "members' data on the hosts, and scratch files in \(places.cluster.dataDirectory)"
+        ]
+        let archive = backup?.archive == nil ? "" : ", WAL archive"
+        let use = backup == nil ? "snapshots on request" : "snapshots\(archive), retention; takes ownership of this store"
+        written.append("\(places.backups.label) (\(use))")
+        if places.backups.isInBucket, backup?.archive != nil { written.append("\(places.spool) (WAL archive spool)") }
+        let original = self.originalStore.map { ["  will not write: \($0.label) (the store that its record names)"] } ?? []
+        return written.map { "  will write: \($0)" } + original
     }
 
     /// `3 replicas, etcd 3.5, TLS, backups`

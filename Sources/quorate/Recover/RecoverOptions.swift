@@ -1,10 +1,14 @@
 internal import Agents
 internal import ArgumentParser
 internal import Backups
+internal import ClusterAPI
+internal import Console
 internal import Domain
 internal import EtcdAPI
 internal import Logging
+internal import Operator
 internal import Platform
+internal import Reconcile
 internal import Runtimes
 
 /// What `quorate run` has for clusters whose controller lost its memory.
@@ -15,8 +19,9 @@ struct RecoverOptions: ParsableArguments {
             "Look for clusters whose controller's --data-dir is lost, to take them over.",
             discussion: """
                 Without --approve they are shown, and nothing is changed. They are looked for where this machine has members, \
-                beside --data-dir, in ./data, on machines that have joined, and in backup stores: for those --store takes a \
-                directory or s3://BUCKET/PREFIX too. It also takes a cluster.json, and a copy of a machine's /var/lib/quorate.
+                beside --data-dir, in ./data, on machines that have joined, and in the backup stores of the spec files. To \
+                search other backup stores instead, give --store a directory or s3://BUCKET/PREFIX: a cluster then uses the \
+                store in which it was found. --store also takes a cluster.json, and a copy of a machine's /var/lib/quorate.
                 """))
     var recover = false
 
@@ -26,7 +31,8 @@ struct RecoverOptions: ParsableArguments {
     @Option(
         name: .customLong("clusters"),
         help: ArgumentHelp(
-            "With --recover: these alone, with commas between them: orders,shop/carts. By default all that are found.",
+            "With --recover: only these clusters, by name or uid, with commas between them: orders,shop/carts.",
+            discussion: "The default is all that are found, except those whose controller is still running on this machine.",
             valueName: "names"))
     var clusterNames: String?
 
@@ -36,7 +42,8 @@ struct RecoverOptions: ParsableArguments {
             "With --recover: give a new certificate authority to clusters whose key file is lost.",
             discussion: """
                 Members learn to trust it one at a time, and the cluster takes writes all the while. Then clients need new \
-                files, by `quorate certificates client NAME`, before `quorate certificates rotate NAME` changes members over.
+                files, by `quorate certificates client NAME`, before `quorate certificates rotate NAME` changes members over. \
+                If the members are lost too, the restored cluster uses only the new authority.
                 """))
     var newAuthority = false
 
@@ -55,8 +62,10 @@ struct RecoverOptions: ParsableArguments {
         }
     }
 
-    /// - Parameter stores: Those among `--store` that are backup stores.
-    func run(dataDirectory: String, stores: [String]) throws -> RecoveryRun? {
+    /// - Parameters:
+    ///   - stores: Those among `--store` that are backup stores.
+    ///   - specs: The spec files and directories that the controller was given.
+    func run(dataDirectory: String, stores: [String], specs: [String] = []) throws -> RecoveryRun? {
         guard self.recover else { return nil }
         let beside = Files.absolute("\(dataDirectory)/..")
         let directories = stores.filter { BucketKind(uri: $0) == nil }.map(Files.absolute)
@@ -75,7 +84,8 @@ struct RecoverOptions: ParsableArguments {
         return RecoveryRun(
             isApproved: self.approve, replacesAuthorities: self.newAuthority,
             names: (self.clusterNames ?? "").split { $0 == "," || $0 == " " }.map(String.init),
-            directories: [beside, Files.absolute("data")] + clusters + directories, stores: places)
+            directories: [beside, Files.absolute("data")] + clusters + directories, stores: places,
+            specs: specs.map(Files.absolute), dataDirectory: Files.absolute(dataDirectory))
     }
 }
 
@@ -87,22 +97,27 @@ struct RecoveryRun: Sendable, Hashable {
     var names: [String]
     var directories: [String]
     var stores: [BackupPlace]
+    /// Spec files and directories.
+    var specs: [String]
+    var dataDirectory: String
 
     /// Shows what is found, and changes nothing.
     /// - Parameter client: The memory of this controller; nil where it has none yet.
     func show(_ output: Output, client: (any StoreClient)?, keyFile: String, _ log: Logger) async throws(CommandError) {
         let found = try await self.with(client, keyFile, log) { (takeover) throws(CommandError) in
-            let found = try await self.find(with: takeover)
+            let found = try await takeover.find()
             guard let client else { return found }
             return try await takeover.known(found, to: client)
         }
-        output.print(LostCluster.report(found, approval: "the same command with --approve"))
+        let key = found.contains { $0.newAuthority != nil } ? ["\(Files.absolute(keyFile)) (its key file)"] : []
+        let own = ["\(self.dataDirectory) (its data directory)"] + key
+        output.print(LostCluster.report(found, own: own, approval: "the same command with --approve"))
     }
 
     /// - Returns: What was done: a sentence each.
     func takeOver(into client: any StoreClient, keyFile: String, _ log: Logger) async throws(CommandError) -> [String] {
         try await self.with(client, keyFile, log) { (takeover) throws(CommandError) in
-            try await takeover.take(try await self.find(with: takeover), into: client)
+            try await takeover.take(try await takeover.find(), into: client)
         }
     }
 
@@ -123,18 +138,22 @@ struct RecoveryRun: Sendable, Hashable {
         let takeover = Takeover(
             directories: self.directories, stores: self.stores, keyFile: keyFile, replacesAuthorities: self.replacesAuthorities,
             runtime: runtime, buckets: OpenStores.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
-            clock: clock)
+            clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
+            endpoint: OpenStores.defaultEndpoint)
         let result: Result<Value, CommandError>
         do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
         await hosts?.shutdown()
         return try result.get()
     }
 
-    private func find(with takeover: Takeover) async throws(CommandError) -> [LostCluster] {
-        let found = try await takeover.find()
-        guard found.isEmpty else { return try LostCluster.named(self.names, among: found) }
-        let places = Set(self.directories + self.stores.map(\.path)).sorted().joined(separator: ", ")
-        throw CommandError(
-            .failed, "no cluster was found in \(places), nor on machines that have joined: name other places with --store")
+    /// The clusters in the spec files, and those that wait in this controller to be created.
+    private func specifiedClusters(_ client: (any StoreClient)?, _ disk: RealDisk) async -> [EtcdCluster] {
+        var clusters = SpecFiles.clusters(in: self.specs, disk: disk)
+        if let client, let stored = try? await ObjectStore(client).list(EtcdCluster.self).items {
+            clusters += stored.filter { cluster in
+                cluster.hasNeverStarted && !clusters.contains { $0.storeKey == cluster.storeKey }
+            }
+        }
+        return clusters
     }
 }

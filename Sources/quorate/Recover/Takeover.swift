@@ -21,40 +21,50 @@ struct Takeover: Sendable {
     /// With the members' files on machines that have joined.
     var disk: any Disk
     var clock: any WallClock
+    /// The clusters that the user named; empty for all.
+    var names: [String] = []
+    /// Clusters as their specs have them. If `stores` is empty, their own stores are searched for lost clusters of their names.
+    var specs: [EtcdCluster] = []
+    /// The S3 endpoint that the environment names, which applies to stores without one; empty if there is none.
+    var endpoint = ""
 
-    private static let thread = WorkerThread(named: "recovery")
+    static let thread = WorkerThread(named: "recovery")
 
     // MARK: Looking
 
     /// Looks for clusters, and changes nothing.
+    /// - Throws: If none is found.
     func find() async throws(CommandError) -> [LostCluster] {
-        var found: [LostCluster] = []
-        do throws(RuntimeError) {
-            found += try await self.runtime.records(below: self.directories).compactMap {
-                LostCluster($0, isBesideMembers: true)
-            }
-        } catch {
-            throw CommandError(.failed, error.message)
+        var found = try await self.besideMembers(below: self.directories)
+        let running = Set(found.filter { $0.members?.isEmpty == false }.map(\.name))
+        let (stored, searched) = try await Self.thread.run { () throws(CommandError) in
+            try self.stores.isEmpty ? self.storedForSpecs(except: running) : (self.stored(), self.stores.map(\.path))
         }
-        let chosen = LostCluster.choose(found + (try self.stored()))
+        // A cluster that was found only in a store may have members, and a running controller, on this machine all the same.
+        let unseen = stored.filter { lost in !found.contains { $0.record.uid == lost.record.uid } }
+        if !unseen.isEmpty {
+            let local = try await self.besideMembers(below: unseen.map { Places($0.cluster).cluster.dataDirectory })
+            found += local.filter { lost in unseen.contains { $0.record.uid == lost.record.uid } }
+        }
+        guard !found.isEmpty || !stored.isEmpty else {
+            let places = Set(self.directories + searched).sorted().joined(separator: ", ")
+            throw CommandError(
+                .failed, "no cluster was found in \(places), nor on machines that have joined: name other places with --store")
+        }
+        let chosen = try LostCluster.choose(found + stored, named: self.names)
         for lost in chosen where lost.cluster.spec.runtime.hosts != nil {
             // Files on other machines are read for clusters that were asked about.
             _ = try? await self.runtime.members(of: Places(lost.cluster).cluster)
         }
-        return await Self.thread.run { self.obstacles(chosen) }
+        return await Self.thread.run { self.obstacles(chosen.map(self.relocated)) }
     }
 
-    /// What is in the backup stores. Blocks.
-    func stored() throws(CommandError) -> [LostCluster] {
-        var found: [LostCluster] = []
-        for store in self.stores {
-            do throws(BackupError) {
-                found += try self.records(in: store).compactMap { LostCluster($0, isBesideMembers: false) }
-            } catch {
-                throw CommandError(.failed, error.message)
-            }
+    private func besideMembers(below directories: [String]) async throws(CommandError) -> [LostCluster] {
+        do throws(RuntimeError) {
+            return try await self.runtime.records(below: directories).compactMap { LostCluster($0, isBesideMembers: true) }
+        } catch {
+            throw CommandError(.failed, error.message)
         }
-        return found
     }
 
     /// The clusters, with what the key file has to do with them.
@@ -65,64 +75,46 @@ struct Takeover: Sendable {
             guard self.replacesAuthorities else {
                 cluster.obstacle =
                     "the key of its certificate authority cannot be read: \(why). Give a copy of that file with --key-file. "
-                    + "Without one, its members and clients go on until their certificates expire, and --new-authority gives "
-                    + "it another authority"
+                    + "Without one, --new-authority gives it another authority, and its clients need new certificates"
                 return cluster
             }
-            do throws(CertificateError) { cluster.identity = try self.identity(of: cluster) } catch {
+            do throws(CertificateError) { cluster.newAuthority = try self.newAuthority(for: cluster) } catch {
                 cluster.obstacle = error.message
             }
             return cluster
         }
     }
 
-    /// A store has one cluster's snapshots, or a folder for each cluster, or one for each namespace.
-    private func records(in store: BackupPlace) throws(BackupError) -> [KeptRecord] {
-        if case .directory(let path) = store, (try? self.disk.stat(path))?.isDirectory == false {
-            guard let bytes = try? self.disk.contents(of: path, limit: 16 << 20) else {
-                throw BackupError(.denied, "\(path) cannot be read: is it yours?")
-            }
-            guard let record = try? ClusterRecord(file: bytes) else {
-                throw BackupError(.damaged, "\(path) is not a whole cluster.json: copy it again, or from another machine")
-            }
-            return [KeptRecord(record: record, path: path)]
+    /// Rotating a CA takes a quorum. Without one the cluster must be restored, and its new members need certificates at once.
+    private func newAuthority(for lost: LostCluster) throws(CertificateError) -> LostCluster.NewAuthority {
+        let members = lost.members ?? [:]
+        if lost.cluster.spec.runtime.hosts != nil {
+            // A host lists only its own members, which says nothing about the quorum.
+            return members.isEmpty ? .replaced : .rotated(identity: try self.identity(of: lost))
         }
-        let files = try self.buckets.files(of: store)
-        var records: [KeptRecord] = []
-        var level = [""]
-        for depth in 0...2 {
-            var inner: [String] = []
-            for folder in level {
-                do throws(BackupError) {
-                    let file = RecordFile(files, in: folder)
-                    if let record = try file.read().flatMap({ try? ClusterRecord(file: $0) }) {
-                        records.append(KeptRecord(record: record, path: file.uri))
-                    }
-                    // A cluster may have the name; beside snapshots it is their archive, which has many folders.
-                    if depth == 2 || folder == "archive/" || folder.hasSuffix("/archive/") { continue }
-                    inner += try files.entries(folder).map(\.name).filter { $0.hasSuffix("/") }
-                } catch {
-                    // A disk has folders that only root reads, such as lost+found. A bucket that fails may have more.
-                    guard case .directory = store, !folder.isEmpty else { throw error }
-                }
-            }
-            level = inner
+        let size = lost.cluster.status.members.count
+        let running = members.count { $0.value }
+        let surviving = members.count { name, isRunning in
+            isRunning || (try? self.disk.stat("\(lost.directory)/\(name)/data/member")) != nil
         }
-        return records
+        guard surviving * 2 > size || running > 0 && running * 2 >= size else { return .replaced }
+        do throws(CertificateError) { return .rotated(identity: try self.identity(of: lost)) } catch {
+            // Running members would have to be restarted all at once, which interrupts their clients.
+            guard running == 0 else { throw CertificateError("\(error.message). Stop them, and run this command again") }
+            return .replaced
+        }
     }
 
     /// A certificate that the cluster's members accept, with its key: one of their own.
     private func identity(of lost: LostCluster) throws(CertificateError) -> String {
-        // On machines with agents it is another one.
-        let directory = lost.members == nil ? Places(lost.cluster).cluster.dataDirectory : lost.directory
         var reason = "none of them was found with its files"
         for member in (lost.members ?? [:]).keys.sorted() {
-            let path = "\(directory)/\(member)/tls/server.pem"
+            let path = "\(lost.directory)/\(member)/tls/server.pem"
             do {
                 guard let bytes = try self.disk.contents(of: path) else { continue }
                 let text = String(decoding: bytes, as: UTF8.self)
                 if let ends = try CertificateFacts.read(text, from: path).first?.ends, ends > self.clock.now() { return text }
-                reason = "\(path) has ended"
+                reason = "\(path) has expired"
             } catch {
                 reason = "\(error)"
             }
@@ -150,8 +142,7 @@ struct Takeover: Sendable {
         var clusters = clusters
         for index in clusters.indices where clusters[index].obstacle == nil {
             do throws(ObjectStoreError) {
-                let namesake = try await self.namesake(of: clusters[index], in: ObjectStore(client))
-                clusters[index].obstacle = namesake?.obstacle(to: clusters[index])
+                clusters[index].obstacle = try await self.namesakeObstacle(to: clusters[index], in: ObjectStore(client))
             } catch {
                 throw CommandError(.failed, "\(clusters[index].name) could not be looked for: \(error)")
             }
@@ -181,13 +172,16 @@ struct Takeover: Sendable {
             } catch {
                 throw CommandError(.failed, "\(lost.name) could not be taken over: \(error)")
             }
-            remarks.append("\(lost.name) was taken over")
+            let store = lost.originalStore.map {
+                "; its backup store is \(Places(lost.cluster).backups.label), not \($0.label)"
+            }
+            remarks.append("\(lost.name) was taken over\(store ?? "")")
         }
         return remarks
     }
 
     private func obstacle(to lost: LostCluster, in objects: ObjectStore) async throws -> String? {
-        if let obstacle = try await self.namesake(of: lost, in: objects)?.obstacle(to: lost) { return obstacle }
+        if let obstacle = try await self.namesakeObstacle(to: lost, in: objects) { return obstacle }
         return lost.cluster.spec.runtime.hosts == nil ? nil : try await self.enterMachines(of: lost, into: objects)
     }
 
@@ -195,14 +189,37 @@ struct Takeover: Sendable {
         try await objects.get(EtcdCluster.self, key: lost.cluster.storeKey)
     }
 
+    /// Why a lost cluster cannot take the place of the cluster of its name that this controller has; nil where it can.
+    private func namesakeObstacle(to lost: LostCluster, in objects: ObjectStore) async throws(ObjectStoreError) -> String? {
+        guard let namesake = try await self.namesake(of: lost, in: objects) else { return nil }
+        if namesake.metadata.uid == lost.record.uid {
+            // Another controller has had it or its store since, and may be gone: this one can take it back.
+            if Places(namesake).cluster.term ?? 0 < lost.record.term { return nil }
+            return await Self.thread.run { self.lostTerm(of: namesake) } == nil ? "this controller has it already" : nil
+        }
+        if namesake.hasNeverStarted { return nil }
+        return "this controller has another cluster of that name, with members: give the command another --data-dir, or delete "
+            + "that cluster first"
+    }
+
     private func take(_ lost: LostCluster, into objects: ObjectStore) async throws {
+        let former = try await self.namesake(of: lost, in: objects)
+        var lost = lost
+        if let former, former.metadata.uid == lost.record.uid {
+            // The new term must be above the store's, even if the other controller's clock was ahead.
+            lost.record.term = max(lost.record.term, await Self.thread.run { self.lostTerm(of: former) } ?? 0)
+        }
         let (taken, record) = lost.taken(at: self.clock.now())
         var cluster = taken
         // First, so that from here on no other controller acts.
         try await self.runtime.keep(record, of: Places(cluster).cluster)
         if let stored = lost.record.authorities {
             var authorities = try AuthorityRecord(stored: Array(stored.utf8), modRevision: 0)
-            if let identity = lost.identity { authorities = try self.replaceKeys(of: authorities, identity, &cluster) }
+            switch lost.newAuthority {
+            case .rotated(let identity)?: authorities = try self.replaceKeys(of: authorities, identity, &cluster)
+            case .replaced?: authorities = AuthorityRecord(cluster: authorities.cluster)
+            case nil: break
+            }
             // An attempt that was cut short may have left them.
             authorities.modRevision = try await objects.get(AuthorityRecord.self, key: authorities.storeKey)?.modRevision ?? 0
             if authorities.modRevision == 0 {
@@ -211,12 +228,14 @@ struct Takeover: Sendable {
                 _ = try await objects.update(authorities)
             }
         }
-        if lost.identity != nil {
+        if let newAuthority = lost.newAuthority {
             let store = ClusterAuthorities(store: objects.client, keyFile: self.keyFile, disk: self.disk, clock: self.clock)
             let lifetime = (cluster.spec.tls ?? TLSSpec()).authorityLifetime
-            try await store.make(for: cluster, ends: self.clock.now() + lifetime, signs: false)
+            // Without spec and status, so that the CA is a new one, not that of an adopted cluster from files that are lost.
+            let plain = EtcdCluster(metadata: cluster.metadata, spec: EtcdClusterSpec())
+            try await store.make(for: plain, ends: self.clock.now() + lifetime, signs: newAuthority == .replaced)
         }
-        if let former = try await self.namesake(of: lost, in: objects), former.obstacle(to: lost) == nil {
+        if let former {
             cluster.modRevision = former.modRevision
             _ = try await objects.update(cluster)
         } else {
@@ -241,17 +260,9 @@ struct Takeover: Sendable {
 }
 
 extension EtcdCluster {
-    /// Why a lost cluster of this one's name cannot take its place; nil where this one has nothing. A controller that was
-    /// started without its memory makes such an empty one of the spec file, whose members find their directories taken.
-    fileprivate func obstacle(to lost: LostCluster) -> String? {
-        if self.metadata.uid == lost.record.uid {
-            // Another controller has had it since, and may be gone: this one can take it back.
-            let term = self.metadata.annotations[termAnnotation].flatMap { Int64($0) } ?? 0
-            return term < lost.record.term ? nil : "this controller has it already"
-        }
-        let isEmpty = self.status.clusterID == nil && self.status.members.allSatisfy { $0.id.isEmpty && $0.pid == nil }
-        if isEmpty { return nil }
-        return "this controller has another cluster of that name, with members: give the command another --data-dir, or delete "
-            + "that cluster first"
+    /// Whether no member of it ever ran. A controller that was started without its state makes such a cluster of a spec file:
+    /// it waits because of the lost cluster's backups, or finds its members' directories taken.
+    var hasNeverStarted: Bool {
+        self.status.clusterID == nil && self.status.members.allSatisfy { $0.id.isEmpty && $0.pid == nil }
     }
 }

@@ -1,0 +1,145 @@
+import Platform
+import Testing
+
+@testable import Backups
+
+@Suite("Who may write to a backup store")
+struct StoreOwnersTests {
+    private let disk = SimulatedDisk(seed: 1)
+    private var store: DirectorySnapshotStore { .of(self.disk) }
+
+    private static func owner(
+        _ uid: String, name: String = "orders", term: Int64 = 0, _ succession: SnapshotOwner.Succession = .supersedes(nil)
+    ) -> SnapshotOwner {
+        var owner = SnapshotOwner(uid: uid, key: "default/\(name)", clusterID: nil)
+        owner.writer.term = term
+        owner.succession = succession
+        owner.claimsStore = true
+        return owner
+    }
+
+    /// Takes a snapshot.
+    /// - Parameter isLegacy: Whether to write as earlier versions did, without taking ownership.
+    private func take(_ second: Int64, as owner: SnapshotOwner, isLegacy: Bool = false) async throws {
+        let store: any SnapshotStore = isLegacy ? self.store : try await self.store.claimed(by: owner)
+        let writer = try await store.begin("s\(second)")
+        try await writer.write(Feed(revision: 1).bytes)
+        var labels = Feed.labels(second, cluster: owner.name)
+        labels.uid = owner.uid
+        _ = try await writer.commit(labels)
+    }
+
+    private func keepRecord(of owner: SnapshotOwner) async throws {
+        let text = #"{"cluster":"\#(owner.key)","term":\#(owner.writer.term),"uid":"\#(owner.uid)"}"#
+        try await self.store.keep(Array(text.utf8), of: owner.writer)
+    }
+
+    private func conflict(_ owner: SnapshotOwner) async throws -> OwnershipConflict? {
+        try await self.store.tend(owner).conflict
+    }
+
+    @Test("A later term takes the store, and the earlier one changes nothing more, not even what it had begun")
+    func terms() async throws {
+        let (former, next) = (Self.owner("u1"), Self.owner("u1", term: 7))
+        for second: Int64 in [1, 2] { try await self.take(second, as: former) }
+        let stale = try await self.store.claimed(by: former)
+        let upload = try await stale.begin("late")
+        try await upload.write(Feed(revision: 1).bytes)
+
+        #expect(try await self.conflict(next) == nil)
+        #expect(try await self.conflict(former) == .laterTerm(7))
+        let first = try #require(try await self.store.list().snapshots.first)
+        await #expect(throws: BackupError.self) { _ = try await upload.commit(Feed.labels(3)) }
+        await #expect(throws: BackupError.self) { try await stale.remove(first) }
+        await #expect(throws: BackupError.self) { try await stale.mark(first, as: "other") }
+        await #expect(throws: BackupError.self) { try await self.keepRecord(of: former) }
+        await #expect(throws: BackupError.self) { try await self.take(4, as: former) }
+        try await self.store.release(former)
+        #expect(try await self.store.list(of: next).snapshots.map(\.name) == ["s1", "s2"])
+    }
+
+    @Test("A new cluster takes a lost one's store only by naming it", arguments: [true, false], [true, false])
+    func lost(hasRecord: Bool, isLegacy: Bool) async throws {
+        let lost = Self.owner("u1")
+        try await self.take(1, as: lost, isLegacy: isLegacy)
+        if hasRecord { try await self.keepRecord(of: lost) }
+        let before = self.disk.operationCount
+        #expect(try await self.conflict(Self.owner("u2")) == .otherCluster(uid: "u1"))
+        #expect(try await self.conflict(Self.owner("u2", .supersedes("u0"))) == .otherCluster(uid: "u1"))
+        #expect(self.disk.operationCount == before)
+
+        try await self.take(2, as: Self.owner("u2", .supersedes("u1")))
+        #expect(try await self.conflict(Self.owner("u2")) == nil, "the spec need not name it for ever")
+        #expect(try await self.conflict(Self.owner("u1", .supersedesAny)) == .superseded(by: "u2"))
+        #expect(try await self.store.list(of: lost).snapshots.map(\.name) == ["s1"])
+        // The same spec does not approve an empty start after the next loss.
+        #expect(try await self.conflict(Self.owner("u3", .supersedes("u1"))) == .otherCluster(uid: "u2"))
+
+        #expect(try await self.conflict(Self.owner("u1", term: 7)) == nil, "it is recovered after all")
+        #expect(try await self.conflict(Self.owner("u2")) == .superseded(by: "u1"))
+    }
+
+    @Test("A successor that is lost before its first backup does not hide the cluster before it")
+    func lostSuccessor() async throws {
+        try await self.take(1, as: Self.owner("u1"))
+        #expect(try await self.conflict(Self.owner("u2", .supersedesAny)) == nil)
+        #expect(try await self.conflict(Self.owner("u3")) == .otherCluster(uid: "u1"))
+    }
+
+    @Test("A deleted cluster leaves the store to the next one, but not its snapshots to a recovered one")
+    func deleted() async throws {
+        let (lost, empty) = (Self.owner("u1"), Self.owner("u2", .supersedes("u1")))
+        for (second, owner) in [(Int64(1), lost), (2, empty)] {
+            try await self.take(second, as: owner)
+            try await self.keepRecord(of: owner)
+        }
+        try await self.store.release(empty)
+        let next = try await self.store.list(of: Self.owner("u3"))
+        #expect(next.conflict == nil && next.snapshots.map(\.name) == ["s2"])
+        #expect(try await self.store.tend(Self.owner("u1", term: 7)).snapshots.map(\.name) == ["s1"])
+    }
+
+    @Test("Inheriting a deleted cluster's snapshots does not let a new cluster share the store with a lost one")
+    func inherited() async throws {
+        let deleted = Self.owner("u0")
+        try await self.take(1, as: deleted)
+        try await self.store.release(deleted)
+        try await self.take(2, as: Self.owner("u1"))
+        var next = Self.owner("u2", .supersedesAny)
+        for claimsStore in [false, true] {
+            next.claimsStore = claimsStore
+            #expect(try await self.conflict(next) == nil)
+        }
+        #expect(try await self.conflict(Self.owner("u1")) == .superseded(by: "u2"))
+    }
+
+    @Test("Clusters that share a store of an earlier version all go on, even those of one name")
+    func shared() async throws {
+        let owners = [Self.owner("u1"), Self.owner("u2", .supersedesAny), Self.owner("u3", name: "bills")]
+        for (index, owner) in owners.enumerated() { try await self.take(Int64(index), as: owner, isLegacy: true) }
+        try await self.keepRecord(of: owners[0])
+        for owner in owners + owners + [Self.owner("u4", name: "carts")] { #expect(try await self.conflict(owner) == nil) }
+    }
+
+    @Test("A cluster that was recovered from a copy does not take the original store")
+    func original() async throws {
+        try await self.take(1, as: Self.owner("u1"), isLegacy: true)
+        var copy = Self.owner("u1", term: 7)
+        copy.writer.replacesEarlierTerm = false
+        #expect(try await self.conflict(copy) == .original)
+        #expect(try await self.conflict(Self.owner("u1")) == nil)
+        #expect(try await self.conflict(copy) == .original)
+    }
+
+    @Test("A damaged list of owners is written anew, and the record's term counts meanwhile")
+    func damaged() async throws {
+        let next = Self.owner("u1", term: 7)
+        try await self.take(1, as: next)
+        try await self.keepRecord(of: next)
+        let files = DirectoryFiles(path: "/backups", disk: self.disk)
+        try files.put(".owners.json", Array("{\"own".utf8), if: .always)
+        #expect(try await self.conflict(Self.owner("u1")) == .laterTerm(7))
+        #expect(try await self.conflict(next) == nil)
+        #expect(try StoreOwners(reading: files)["u1"]?.term == 7)
+    }
+}
