@@ -1122,6 +1122,9 @@ spec:
                             description: Authorities to trust, as PEM; those of the machine when left out.
                         description: A bucket that speaks S3, in place of a directory.
                     description: Where snapshots are kept.
+                  supersedes:
+                    type: string
+                    description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
                   schedule:
                     type: string
                     description: "When snapshots are taken: cron, five fields; on demand only when left out."
@@ -1723,7 +1726,7 @@ spec:
                                     description: The last entry known to be lost; absent if only time marks are.
                                   message:
                                     type: string
-                                    description: What is wrong.
+                                    description: What is wrong with the segment.
                               description: Damage in the WAL archive after the snapshot.
                         description: The last proof of each snapshot, the newest proof last.
                     description: Which snapshots were proven, and how.

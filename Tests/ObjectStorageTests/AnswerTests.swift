@@ -54,6 +54,7 @@ import Testing
     @Test(arguments: [
         (403, "SignatureDoesNotMatch", Reaction.correct(.credentials)), (403, "InvalidAccessKeyId", .correct(.credentials)),
         (400, "ExpiredToken", .correct(.credentials)), (403, "RequestTimeTooSkewed", .correct(.clock)),
+        (403, "InvalidObjectState", .report(.refused)),
         (403, "AccessDenied", .report(.denied)), (403, "", .report(.denied)), (404, "NoSuchBucket", .report(.unavailable)),
         (404, "", .report(.notFound)), (400, "RequestTimeout", .again(isDoubtful: false)),
         (400, "BadDigest", .again(isDoubtful: false)), (500, "InternalError", .again(isDoubtful: true)),

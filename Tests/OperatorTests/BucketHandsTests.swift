@@ -38,7 +38,7 @@ struct BucketHandsTests {
         #expect(!left.contains { $0.contains("orders-a") || $0.contains("orders-b") || $0.contains("orders-d") }, "\(left)")
 
         let built = try await machine.build(from: taken[2].uri)
-        #expect(built.snapshot == taken[2] && built.writtenBy == taken[2].labels.takenAt)
+        #expect(built.snapshot == taken[2] && built.writtenBy.map { $0 >= taken[2].labels.takenAt } == true)
         // The data was built in full, so the restore no longer needs the bucket.
         machine.bucket.files.fail { _, _ in .refusal(.unavailable) }
         try await machine.restore(built)

@@ -35,6 +35,7 @@ final class BackupHistory {
     private let archiver: LogArchiver
     private let mirror: ArchiveMirror?
     private var member: Member?
+    private var memberID: UInt64 = 7
     private var snapshotCount = 0
 
     /// The only member of the cluster of one timeline.
@@ -132,7 +133,8 @@ final class BackupHistory {
         let value = Array("v\(self.points.count)".utf8)
         let operation: InternalRaftRequest.Operation =
             isDeletion ? .deleteRange(DeleteRangeRequest(key: key)) : .put(PutRequest(key: key, value: value))
-        try self.commit(.normal, InternalRaftRequest(operation: operation, header: RequestHeader(id: 1)).encoded())
+        try self.commit(
+            .normal, InternalRaftRequest(operation: operation, header: RequestHeader(id: self.memberID << 48 | 1)).encoded())
         self.member?.keys[key] = isDeletion ? nil : value
         guard let member = self.member else { return }
         self.points.append(
@@ -200,6 +202,7 @@ final class BackupHistory {
             from: [self.path], to: directory, target: .revision(point.revision), cluster: NewCluster(token: directory))
         let report = try Restore.run(request, disk: self.reader)
         try self.open(directory, clusterID: UInt64(report.clusterID, radix: 16) ?? 0, after: 1, keys: point.keys)
+        self.memberID = UInt64(report.memberID, radix: 16) ?? 0
         try self.commit(.normal, [])
         try await self.takeSnapshot()
         try self.write()

@@ -162,7 +162,7 @@ struct CatalogTests {
     private func checkRetention(_ copy: StoreCopy, _ history: BackupHistory, _ context: String) throws {
         var source = try #require(try BackupSource(store: copy.path, disk: copy.disk))
         // The controller neither counts nor removes a snapshot that has lost its manifest.
-        source.snapshots.removeAll(where: \.sha256.isEmpty)
+        source.snapshots.removeAll { !$0.hasManifest }
         var reader = CatalogReader(source, disk: copy.disk)
         for timeline in reader.catalog.timelines {
             for path in timeline.pathsFromEachBase { _ = try reader.verify(path, checksHash: true) }
@@ -228,6 +228,23 @@ struct CatalogTests {
             let source = try #require(try BackupSource(store: copy.path, disk: copy.disk))
             #expect(CatalogReader(source, disk: copy.disk).catalog.timelines.last?.gaps.map(\.cause) == [.damagedArchive])
         }
+    }
+
+    @Test("A store that several clusters share is restored from only when one of them is named")
+    func sharedStore() async throws {
+        var random = SeededRandom(seed: 1)
+        let history = try await BackupHistory(seed: 2, isBucket: false)
+        let copy = try StoreCopy(try history.contents(), asBucket: false, &random)
+        var store = try #require(try BackupSource(store: copy.path, disk: copy.disk))
+        var other = store.snapshots[0]
+        (other.name, other.labels.cluster, other.labels.clusterID) = ("other", "other", "1")
+        store.snapshots.append(other)
+        var request = RestoreRequest(from: [], to: "/out")
+        request.backups = store
+        let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: copy.disk) }
+        #expect(error?.code == .refused && error?.what.contains("c, other") == true)
+        request.sourceClusterName = "c"
+        #expect(try Restore.resolve(request, disk: copy.disk).revision == history.points.last?.revision)
     }
 
     @Test("Retention counts no damaged snapshot, and keeps the one that the archive after a gap needs")

@@ -17,7 +17,8 @@ public struct BackupCatalog: Sendable, Hashable {
         let segmentsByID = Dictionary(grouping: segments, by: \.clusterID)
         let snapshotsByID = Dictionary(grouping: contents.snapshots, by: \.labels.clusterID)
         var seen: Set<String> = []
-        let ids = (contents.snapshots.map(\.labels.clusterID) + segmentsByID.keys.sorted()).filter { seen.insert($0).inserted }
+        let chain = contents.snapshots.filter(\.hasManifest).map(\.labels.clusterID)
+        let ids = (chain + snapshotsByID.keys.sorted() + segmentsByID.keys.sorted()).filter { seen.insert($0).inserted }
         let all = ids.map { id in
             Timeline(id, snapshotsByID[id] ?? [], segmentsByID[id] ?? [], damaged: results.damagedSnapshots)
         }

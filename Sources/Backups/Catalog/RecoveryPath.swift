@@ -40,7 +40,10 @@ extension BackupCatalog {
         case .revision(let revision): return newestFirst.lazy.map { $0.paths(toRevision: revision) }.first { !$0.isEmpty } ?? []
         case .time(let time):
             // The end of an older timeline is not the state at a time when a newer one had begun.
-            let timeline = newestFirst.first { $0.startTime.map { $0 <= time } ?? ($0.path(toTime: time) != nil) }
+            guard newestFirst.contains(where: { $0.startTime != nil }) else {
+                return newestFirst.lazy.compactMap { $0.path(toTime: time) }.first.map { [$0] } ?? []
+            }
+            let timeline = newestFirst.first { $0.startTime.map { $0 <= time } ?? false }
             return timeline?.path(toTime: time).map { [$0] } ?? []
         case .beforeDelete: return newestFirst.lazy.map(\.pathsFromEachBase).first { !$0.isEmpty } ?? []
         }

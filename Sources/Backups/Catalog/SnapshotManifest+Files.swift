@@ -1,6 +1,9 @@
 public import Platform
 
 extension SnapshotManifest {
+    /// False for the description of a file that has no manifest, or a damaged one.
+    public var hasManifest: Bool { !self.sha256.isEmpty }
+
     /// Reads the manifest next to a snapshot file, which need not exist any more. Blocks.
     /// - Returns: Nil if there is none, or it is damaged or cannot be read.
     /// - Throws: Only if the store is unavailable.

@@ -99,7 +99,11 @@ public struct Timeline: Sendable, Hashable {
     /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
     /// taken.
     public func time(of snapshot: SnapshotManifest) -> Timestamp {
-        self.seenAt[snapshot.contents.raftIndex] ?? snapshot.labels.takenAt
+        if let seen = self.seenAt[snapshot.contents.raftIndex] { return seen }
+        // Without a manifest, `takenAt` is only the time of the file, so any later time mark is better evidence.
+        let later =
+            snapshot.hasManifest ? nil : self.segments.first { $0.after >= snapshot.contents.raftIndex && $0.times != nil }
+        return later?.times?.lowerBound ?? snapshot.labels.takenAt
     }
 
     /// The range that can be replayed onto a database whose last entry this is.
@@ -185,11 +189,11 @@ public struct Timeline: Sendable, Hashable {
     // MARK: Order
 
     /// Whether one of its snapshots has a manifest, and so a place in the chain of manifests.
-    var isChained: Bool { (self.snapshots + self.damagedSnapshots).contains { !$0.labels.cluster.isEmpty } }
+    var isChained: Bool { (self.snapshots + self.damagedSnapshots).contains(where: \.hasManifest) }
 
     /// The earliest time that a time mark or a manifest records; nil if there are only snapshots without manifests.
     var startTime: Timestamp? {
-        let labelled = (self.snapshots + self.damagedSnapshots).filter { !$0.labels.cluster.isEmpty }
+        let labelled = (self.snapshots + self.damagedSnapshots).filter(\.hasManifest)
         return (labelled.map(\.labels.takenAt) + self.segments.compactMap { $0.times?.lowerBound }).min()
     }
 

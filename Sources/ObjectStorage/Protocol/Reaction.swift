@@ -35,6 +35,8 @@ enum Reaction: Sendable, Hashable {
             self = .report(.full)
         // Not a fault that passes: the store does not know something that we asked for.
         case "NotImplemented": self = .report(.refused)
+        // One file is in cold storage. That says nothing of the credentials, or of the other files.
+        case "InvalidObjectState": self = .report(.refused)
         case StoreAnswer.broken, "InternalError", "SlowDown", "ServiceUnavailable": self = .again(isDoubtful: true)
         default:
             switch answer.status {

@@ -17,8 +17,11 @@ extension LiveHands {
             defer { try? staged.removeWork() }
             do {
                 let builder = RestoreBuilder(places: places, disk: disk, progress: Self.progress(report))
+                try staged.requireSpace(for: question.snapshots.last?.sizeBytes ?? 0)
                 var (database, resolved) = try builder.build(question)
                 if question.stagesData {
+                    // The first member's data is a copy of it, which is made when the old members are stopped already.
+                    try staged.requireSpace(for: resolved.sizeBytes)
                     try staged.keep(database, as: name)
                     resolved.staged = name
                 }

@@ -83,6 +83,7 @@ struct RestoreBuilder {
     private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
         var request = request
         if var store = try BackupSource(store: path, disk: self.disk) {
+            if store.clusterNames.contains(self.places.cluster.name) { store.select(cluster: self.places.cluster.name) }
             if path == self.places.backups.path { store.archiveRoots = self.places.archiveRoots }
             request.backups = store
             return Sources(request: request)

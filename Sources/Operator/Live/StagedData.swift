@@ -5,16 +5,30 @@ internal import Runtimes
 /// The database of a restore, built in full before any member is stopped. It lies in `.restore` of the cluster's data directory
 /// until the first member has it. Every call blocks.
 struct StagedData {
+    /// Bytes that a copy must leave free.
+    private static let reserve: Int64 = 16 << 20
+
+    private let parent: String
     private let directory: String
     private let disk: any Disk
 
     init(_ cluster: ClusterPlace, disk: any Disk) {
+        self.parent = cluster.dataDirectory
         self.directory = "\(cluster.dataDirectory)/.restore"
         self.disk = disk
     }
 
     /// Where a database is built. One restore is built at a time.
     var workDirectory: String { "\(self.directory)/work" }
+
+    /// Refuses if a database of this size would fill the disk, which members may use too.
+    func requireSpace(for sizeBytes: Int64) throws(RecoveryError) {
+        guard let free = freeBytes(at: self.parent), free - Self.reserve < sizeBytes else { return }
+        throw RecoveryError(
+            .refused, self.parent,
+            "a copy of the database needs \((sizeBytes >> 20) + (Self.reserve >> 20) + 1) MiB here, and \(free >> 20) MiB are free"
+        )
+    }
 
     /// Keeps a database that was built in the work directory, durably, in place of any other.
     func keep(_ database: DatabaseFile, as name: String) throws(DiskError) {

@@ -1,4 +1,5 @@
 public import Backups
+internal import EtcdWire
 public import Platform
 internal import WriteAheadLog
 
@@ -60,6 +61,16 @@ public struct BackupSource: Sendable, Hashable {
         }
     }
 
+    /// The names of the clusters that have snapshots here, sorted: several in a store that is shared.
+    public var clusterNames: [String] { Set(self.snapshots.map(\.labels.cluster)).subtracting([""]).sorted() }
+
+    /// Leaves out the backups of all clusters with other names.
+    public mutating func select(cluster name: String) {
+        guard self.clusterNames != [name] else { return }
+        self.snapshots.removeAll { $0.labels.cluster != name }
+        self.clusterIDs = Set(self.snapshots.map(\.labels.clusterID))
+    }
+
     /// Adds the backups of another store.
     mutating func merge(_ other: BackupSource) {
         self.snapshots = (self.snapshots + other.snapshots).oldestFirst
@@ -96,14 +107,15 @@ public struct BackupSource: Sendable, Hashable {
             if archived == nil, clusters.allSatisfy({ $0.members.isDisjoint(with: members) }) {
                 archived = try self.archivedClusters(disk)
             }
-            // A pruned archive may name no member. It is the snapshot's only if it has the snapshot's last entry, no other
-            // snapshot claims it, and no other archive fits as well.
-            let unclaimed = (archived ?? []).filter { archive in
-                archive.members.isEmpty && archive.entries.contains(manifest.contents.raftIndex)
-                    && !clusters.contains { $0.id == archive.id }
+            // A pruned archive may name no member. It must then have the snapshot's last entry, and be the only one that fits.
+            let prefixes = Set(members.compactMap { UInt64($0, radix: 16) }.map { UInt16(truncatingIfNeeded: $0) })
+            let fitting = (archived ?? []).filter { archive in
+                let isUnclaimed = archive.members.isEmpty && !clusters.contains { $0.id == archive.id }
+                return archive.entries.contains(manifest.contents.raftIndex)
+                    && (archive.proposers.isEmpty ? isUnclaimed : !archive.proposers.isDisjoint(with: prefixes))
             }
             let named = clusters + (archived ?? []).map { ($0.id, $0.members) }
-            let match = named.first { !$0.1.isDisjoint(with: members) }?.0 ?? (unclaimed.count == 1 ? unclaimed[0].id : nil)
+            let match = named.first { !$0.1.isDisjoint(with: members) }?.0 ?? (fitting.count == 1 ? fitting[0].id : nil)
             manifest.labels.clusterID = match ?? "of \(manifest.name)"
             clusters.append((manifest.labels.clusterID, members))
             self.snapshots.append(manifest)
@@ -136,6 +148,8 @@ public struct BackupSource: Sendable, Hashable {
         var id: String
         /// The members that its entries mention.
         var members: Set<String> = []
+        /// The low 16 bits of the ids of the members that proposed its entries; see ``TimeChoice/earliest(requestID:before:)``.
+        var proposers: Set<UInt16> = []
         /// From the entry before its first to its last.
         var entries: ClosedRange<UInt64>
     }
@@ -148,8 +162,15 @@ public struct BackupSource: Sendable, Hashable {
                 var cluster = clusters[segment.clusterID] ?? .init(id: segment.clusterID, entries: segment.after...segment.last)
                 cluster.entries = min(cluster.entries.lowerBound, segment.after)...max(cluster.entries.upperBound, segment.last)
                 do throws(RecoveryError) {
-                    let ids = try RestoreEvidence.members(in: segment, disk: inventory.disk)
-                    cluster.members.formUnion(ids.map { String($0, radix: 16) })
+                    _ = try LogWalk.run(
+                        segment.directory, segments: [segment.name], disk: inventory.disk,
+                        visit: { entry, _, _ in
+                            if entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) {
+                                cluster.members.insert(String(change.nodeID, radix: 16))
+                            } else if let id = (try? EntryContent(entry))?.requestID, id >> 48 != 0 {
+                                cluster.proposers.insert(UInt16(id >> 48))
+                            }
+                        })
                 } catch {
                     guard !error.isStoreAway else { throw error }
                 }

@@ -37,7 +37,7 @@ public struct CatalogReader {
     /// Reads the files of a path that were not verified yet.
     /// - Returns: Whether there were any. The catalog may then offer another path.
     mutating func verify(_ path: RecoveryPath, checksHash: Bool) throws(RecoveryError) -> Bool {
-        if checksHash, let snapshot = path.snapshot, !snapshot.sha256.isEmpty, self.hashed.insert(snapshot.uri).inserted {
+        if checksHash, let snapshot = path.snapshot, snapshot.hasManifest, self.hashed.insert(snapshot.uri).inserted {
             do throws(RecoveryError) {
                 let file = try snapshot.path
                 let progress = self.progress

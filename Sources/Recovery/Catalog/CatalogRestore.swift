@@ -28,18 +28,26 @@ struct CatalogRestore {
         guard var source = backups else { return nil }
         // Sources that were named determine the cluster.
         if request.backups == nil, !request.allowsForeignSources, let id = try Self.clusterID(of: others, disk) {
-            if source.snapshots.contains(where: \.sha256.isEmpty) {
+            if source.snapshots.contains(where: { !$0.hasManifest }) {
                 let members = try RestoreEvidence(others, disk: disk, progress: nil).knownMembers().map {
                     String($0, radix: 16)
                 }
                 for place in source.snapshots.indices
                 where source.snapshots[place].contents.members.contains(where: members.contains) {
-                    if source.snapshots[place].sha256.isEmpty { source.snapshots[place].labels.clusterID = id }
+                    if !source.snapshots[place].hasManifest { source.snapshots[place].labels.clusterID = id }
                 }
             }
             source.notes += source.snapshots.filter { $0.labels.clusterID != id }.map(Self.leftOut)
             source.snapshots.removeAll { $0.labels.clusterID != id }
             (source.currentClusterID, source.clusterIDs) = (id, [id])
+        }
+        if let name = request.sourceClusterName { source.select(cluster: name) }
+        // The newest backups of a shared store may be those of any of its clusters.
+        guard source.clusterNames.count < 2 || source.currentClusterID != nil else {
+            throw RecoveryError(
+                .refused, "",
+                "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name one of their "
+                    + "snapshots, or with restore-files and rehearse add --cluster NAME")
         }
         var request = request
         (request.sources, request.backups) = (others, nil)
@@ -168,7 +176,7 @@ struct CatalogRestore {
                     "the later cluster \($0.clusterID) has no usable snapshot: what was written to it is lost"
                 }
             } else {
-                notes += timeline.snapshots.filter(\.labels.cluster.isEmpty).map(Self.leftOut)
+                notes += timeline.snapshots.filter { !$0.hasManifest }.map(Self.leftOut)
             }
         }
         return notes

@@ -7,8 +7,7 @@ public struct ReplayResult: Sendable, Hashable {
     /// The revision that was reached, and a time by which it had been written; nil if nothing records one.
     public var revision: Int64
     public var writtenBy: Timestamp?
-    /// How many entries were replayed.
-    public var entries: UInt64
+
 }
 
 /// Verifies backups by doing what a restore would do, in a scratch directory. Every call blocks; the store is only read.
@@ -37,7 +36,7 @@ public struct StoreVerification: Sendable {
         self.catalog = reader.catalog
         self.problems =
             source.notes + reader.results.damagedSnapshots.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
-        self.problems += source.snapshots.filter(\.sha256.isEmpty).map { "\($0.name): its manifest is missing or damaged" }
+        self.problems += source.snapshots.filter { !$0.hasManifest }.map { "\($0.name): its manifest is missing or damaged" }
         for segment in reader.contents.segments {
             if let damage = segment.damage {
                 self.problems.append("\(segment.path): \(damage.reason)")
@@ -53,7 +52,7 @@ public struct StoreVerification: Sendable {
     ) throws(RecoveryError) {
         let newest = timeline.snapshots.last
         self.ends[timeline.clusterID] = newest.map {
-            ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0), entries: 0)
+            ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0).roundedUp)
         }
         for range in timeline.ranges where range.isFromStart || !range.snapshots.isEmpty {
             var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
@@ -92,7 +91,6 @@ public struct StoreVerification: Sendable {
         var request = RestoreRequest(from: [], to: scratch)
         request.chosen = ChosenBackups(path: path, acceptsGap: true)
         let report = try Restore.resolve(request, disk: disk, progress: progress)
-        let first = path.snapshot?.contents.raftIndex ?? 0
-        return ReplayResult(revision: report.revision, writtenBy: report.writtenBy, entries: max(report.index, first) - first)
+        return ReplayResult(revision: report.revision, writtenBy: report.writtenBy)
     }
 }

@@ -18,7 +18,7 @@ public enum SnapshotTrial {
     public static func check(
         _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
-        if !manifest.sha256.isEmpty { try self.checkHash(manifest, path, disk) }
+        if manifest.hasManifest { try self.checkHash(manifest, path, disk) }
         let verdict = try Verify.run(path, disk: disk, progress: progress)
         if let damage = verdict.findings.first(where: \.isDamage) {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)

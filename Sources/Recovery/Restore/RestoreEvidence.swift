@@ -34,7 +34,7 @@ struct RestoreEvidence {
         _ paths: [String], backups: RecoveryPath? = nil, disk: any Disk, progress: ProgressReport?
     ) throws(RecoveryError) {
         if let snapshot = backups?.snapshot {
-            if !snapshot.sha256.isEmpty || backups?.segments.isEmpty == false { self.cataloged.insert(self.sources.count) }
+            if snapshot.hasManifest || backups?.segments.isEmpty == false { self.cataloged.insert(self.sources.count) }
             try self.add(try RecoverySource.open(try snapshot.path, disk: disk), disk, progress)
             // Another database must not silently take its place.
             if let finding = self.unreadable.first {
@@ -50,13 +50,6 @@ struct RestoreEvidence {
             try self.add(RecoverySource(archive: directory), segments: names, disk, progress)
         }
         for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
-    }
-
-    /// The ids of the members that a segment mentions.
-    static func members(in segment: SegmentSummary, disk: any Disk) throws(RecoveryError) -> Set<UInt64> {
-        var evidence = try RestoreEvidence([], disk: disk, progress: nil)
-        try evidence.add(RecoverySource(archive: segment.directory), segments: [segment.name], disk, nil)
-        return evidence.loggedMembers()
     }
 
     /// Ids of members that logs, and databases beside logs, name.

@@ -98,10 +98,7 @@ public struct RestoreReport: Sendable, Hashable {
 
     /// What a member's place keeps of the report.
     public var restored: RestoredData {
-        let parts = self.parts.map { part in
-            let entries = part.entries.map { ", entries \($0.lowerBound) to \($0.upperBound)" } ?? ""
-            return "\(part.file)\(entries): \(part.what)"
-        }
+        let parts = self.parts.map { "\($0.file): \($0.what)" }
         var unsure: [String] = []
         if let unconfirmed {
             let range = "\(unconfirmed.lowerBound) to \(unconfirmed.upperBound)"

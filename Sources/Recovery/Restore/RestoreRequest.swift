@@ -8,6 +8,8 @@ public struct RestoreRequest: Sendable, Hashable {
     public var sources: [String]
     /// Backups that the caller has listed already, to be used with the sources.
     public var backups: BackupSource?
+    /// The cluster whose backups are meant, if a store among the sources is shared by several.
+    public var sourceClusterName: String?
     /// The data directory to make: absent, or empty.
     public var dataDirectory: String
     public var target: RestoreTarget

@@ -79,7 +79,7 @@ struct RestoreWork {
         case .replay(let index): hash = try self.replay(from: index.map { self.evidence.databases[$0] })
         }
         let bounds = self.plan.bounds(self.evidence).filter { $0.index >= self.lastWrite }
-        self.report.writtenBy = bounds.map(\.time).min()
+        self.report.writtenBy = bounds.map(\.time).min()?.roundedUp
         self.report.clusterOfBackups = self.request.chosen?.path.clusterID
         self.report.snapshot = self.request.chosen?.path.snapshot
         return hash

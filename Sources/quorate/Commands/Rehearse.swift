@@ -21,7 +21,7 @@ struct Rehearse: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "The backup store of one cluster: a directory, or a file:// or s3:// URI.", completion: .directory,
+        help: "A backup store: a directory, or a file:// or s3:// URI.", completion: .directory,
         transform: { try Files.local($0) })
     var store: String
 
@@ -31,6 +31,11 @@ struct Rehearse: AsyncParsableCommand {
         name: .long,
         help: ArgumentHelp("Start this version of etcd from PATH on the data, not a native member.", valueName: "version"))
     var etcdVersion: String?
+
+    @Option(
+        name: .customLong("cluster"),
+        help: ArgumentHelp("Whose backups to use, if clusters share the store.", valueName: "name"))
+    var sourceCluster: String?
 
     @Flag(name: .long, help: "Print the report as JSON.")
     var json = false
@@ -47,7 +52,8 @@ struct Rehearse: AsyncParsableCommand {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let rehearsal = Rehearsal(
-                store: command.store, target: command.moment.target, allowsDamagedLog: command.moment.allowDamagedLog,
+                store: command.store, cluster: command.sourceCluster, target: command.moment.target,
+                allowsDamagedLog: command.moment.allowDamagedLog,
                 engine: engine)
             let report = try await rehearsal.run()
             let output = Output.standard()

@@ -50,6 +50,11 @@ struct RestoreFileOptions: ParsableArguments {
     @Flag(name: .long, help: "Use sources of different clusters as if they were of one.")
     var allowForeignSources = false
 
+    @Option(
+        name: .customLong("cluster"),
+        help: ArgumentHelp("Whose backups to use, if clusters share the store.", valueName: "name"))
+    var sourceCluster: String?
+
     @Flag(name: .long, help: "Print the report as JSON.")
     var json = false
 
@@ -57,7 +62,8 @@ struct RestoreFileOptions: ParsableArguments {
     var isGiven: Bool {
         self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
             || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
-            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.json
+            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
+            || self.json
     }
 
     func validate() throws {
@@ -94,6 +100,7 @@ struct RestoreFileOptions: ParsableArguments {
             from: paths, to: self.dataDir ?? "", target: target, cluster: cluster,
             bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)
         request.release = self.etcdVersion.flatMap { DataVersion($0) }
+        request.sourceClusterName = self.sourceCluster
         request.skipsHashCheck = self.skipHashCheck
         request.allowsForeignSources = self.allowForeignSources
 

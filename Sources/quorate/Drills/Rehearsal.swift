@@ -10,6 +10,8 @@ internal import YAML
 /// Restores a backup store into a scratch cluster of one member, checks that it serves the data, and removes it.
 struct Rehearsal: Sendable {
     let store: String
+    /// Whose backups to use, if clusters share the store.
+    let cluster: String?
     let target: RestoreTarget
     let allowsDamagedLog: Bool
     let engine: EngineChoice
@@ -73,6 +75,7 @@ struct Rehearsal: Sendable {
         var request = RestoreRequest(
             from: [self.store], to: place.dataDirectory, target: self.target,
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
+        request.sourceClusterName = self.cluster
         request.allowsDamagedLog = self.allowsDamagedLog
         request.release = DataVersion(self.engine.version)
         return try await withCheckedThrowingContinuation { [request] continuation in
@@ -96,8 +99,8 @@ struct Rehearsal: Sendable {
                 let status = try await connection.status()
                 if status.leader != 0 { return status }
             } catch {
-                // From 3.6 on, a member with users tells its status to users alone.
-                if error.needsUser { return nil }
+                // A member with users may tell its status to users alone.
+                if error.needsUser, await self.hasLeader(connection) { return nil }
             }
             if let member = try await runtime.members(of: cluster).first, member.pid == nil {
                 throw CommandError(
@@ -106,6 +109,17 @@ struct Rehearsal: Sendable {
             try await clock.sleep(for: .milliseconds(50))
         }
         throw CommandError(.failed, "the member did not become leader within \(Human.age(self.startTimeout))")
+    }
+
+    /// etcd asks its quorum before it checks who reads, so a read that is refused for want of a user shows that there is a
+    /// leader.
+    private static func hasLeader(_ connection: any EtcdConnection) async -> Bool {
+        do throws(EtcdError) {
+            _ = try await connection.range(RangeRequest(key: [0]))
+            return true
+        } catch {
+            return error.needsUser
+        }
     }
 
     private static func check(
@@ -118,7 +132,9 @@ struct Rehearsal: Sendable {
             guard status.header.revision >= revision else {
                 throw CommandError(.failed, "the member is at revision \(status.header.revision), not at \(revision)")
             }
-            report.checks.append("etcd \(status.version) started on it, and became leader at revision \(revision)")
+            report.checks.append("a member started on it, and became leader at revision \(revision)")
+        } else {
+            report.checks.append("a member started on it, and asks clients for a user")
         }
         guard !report.restored.isAuthEnabled else {
             return report.skipped.append("reading and writing keys: authentication is enabled in the restored data")
@@ -155,7 +171,7 @@ struct RehearsalReport: Sendable {
         }
         let sources = self.restored.parts.map { "\($0.file): \($0.what)" }
         let fields = [
-            ("Recovery point", [RestoreView.recoveryPoint(self.restored.revision, self.restored.writtenBy)]),
+            ("Restored to", [RestoreView.recoveryPoint(self.restored.revision, self.restored.writtenBy)]),
             ("Recovery time", ["\(seconds(self.recoveryTime)), of which \(seconds(self.restoreTime)) to restore the data"]),
             ("From", sources), ("Lost", ["any later writes"] + self.restored.omitted), ("Checked", self.checks),
             ("Not checked", self.skipped), ("Notes", self.restored.notes),

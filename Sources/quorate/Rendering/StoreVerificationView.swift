@@ -9,7 +9,7 @@ enum StoreVerificationView {
         var lines = ["\(path): \(result.problems.isEmpty ? style.paint("sound", .green) : style.paint("damaged", .red))"]
         let timelines = result.catalog.timelines
         for timeline in timelines {
-            let newest = timelines.count > 1 && timeline.clusterID == timelines.last?.clusterID ? ", the newest" : ""
+            let name = timeline.snapshots.map(\.labels.cluster).last { !$0.isEmpty }.map { " (\($0))" } ?? ""
             let end = result.ends[timeline.clusterID].map { RestoreView.recoveryPoint($0.revision, $0.writtenBy) }
             let damaged = timeline.damagedSnapshots.isEmpty ? "" : ", \(timeline.damagedSnapshots.count) damaged"
             let fields = [
@@ -18,7 +18,7 @@ enum StoreVerificationView {
                 ("Gaps", timeline.gaps.map(\.message)), ("Latest", [end ?? "nothing: it has no usable snapshot"]),
             ]
             lines +=
-                ["", "Cluster \(timeline.clusterID)\(newest)"] + fields.flatMap { RestoreView.field($0.0, $0.1, indent: 2) }
+                ["", "Cluster \(timeline.clusterID)\(name)"] + fields.flatMap { RestoreView.field($0.0, $0.1, indent: 2) }
         }
         if !result.problems.isEmpty { lines += [""] + result.problems.map { "  \(style.paint("damage", .red))  \($0)" } }
         return lines
