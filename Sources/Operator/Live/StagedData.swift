@@ -24,10 +24,8 @@ struct StagedData {
     /// Refuses if a database of this size would fill the disk, which members may use too.
     func requireSpace(for sizeBytes: Int64) throws(RecoveryError) {
         guard let free = freeBytes(at: self.parent), free - Self.reserve < sizeBytes else { return }
-        throw RecoveryError(
-            .refused, self.parent,
-            "a copy of the database needs \((sizeBytes >> 20) + (Self.reserve >> 20) + 1) MiB here, and \(free >> 20) MiB are free"
-        )
+        let needed = (sizeBytes >> 20) + (Self.reserve >> 20) + 1
+        throw RecoveryError(.refused, self.parent, "a copy of the database needs \(needed) MiB, and \(free >> 20) MiB are free")
     }
 
     /// Keeps a database that was built in the work directory, durably, in place of any other.

@@ -5,7 +5,7 @@ internal import WriteAheadLog
 
 /// Backups as the source of a restore: snapshots and WAL archives, among which the ``BackupCatalog`` chooses.
 public struct BackupSource: Sendable, Hashable {
-    /// Oldest first.
+    /// Oldest first, then those without a manifest, which have no place in the chain.
     public var snapshots: [SnapshotManifest]
     /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive.
     public var archiveRoots: [String]
@@ -43,8 +43,8 @@ public struct BackupSource: Sendable, Hashable {
             self.snapshots.append(manifest)
             if !names.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
         }
-        if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
         self.snapshots = self.snapshots.oldestFirst
+        if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
     }
 
     /// Whether a path is a backup store, and not a member's data or a directory of segments. Blocks.
@@ -73,7 +73,8 @@ public struct BackupSource: Sendable, Hashable {
 
     /// Adds the backups of another store.
     mutating func merge(_ other: BackupSource) {
-        self.snapshots = (self.snapshots + other.snapshots).oldestFirst
+        let all = self.snapshots + other.snapshots
+        self.snapshots = all.filter(\.hasManifest).oldestFirst + all.filter { !$0.hasManifest }
         self.archiveRoots += other.archiveRoots
         self.results.damagedSnapshots.merge(other.results.damagedSnapshots) { first, _ in first }
         self.notes += other.notes
