@@ -28,7 +28,7 @@ private struct StoreCopy {
             bucket.advance(by: .seconds(1))
             try files.put(name, contents[name] ?? [], if: .always)
         }
-        bucket.fail { operation, name in operation == .read && name == unreadable ? .refusal(.denied) : nil }
+        bucket.fail { operation, name in operation == .read && name == unreadable ? .refusal(.refused) : nil }
         self.path = isBucket ? "s3://copy" : "/copy"
         self.disk = BackupDisk(self.local, stores: OnlyStore(only: PiecedFiles(bucket)), scratch: "/scratch", keeps: nil)
     }

@@ -180,7 +180,7 @@ public final class PiecedFiles: BackupFiles {
                     return chain
                 } catch {
                     if error.code == .notFound { return isLast ? chain : nil }
-                    guard !needsAll, error.code != .unavailable else { throw error }
+                    guard !needsAll, !error.isPassing else { throw error }
                     return chain
                 }
             }
