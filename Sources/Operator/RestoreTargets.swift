@@ -78,6 +78,8 @@ public struct ResolvedTarget: Sendable, Hashable {
     public var sources: [String] = []
     /// Backups that are damaged or not used, though the target does not exclude them: a sentence each.
     public var omitted: [String] = []
+    /// Whether any of it comes from the data of the lost cluster's members.
+    public var usesSurvivors = false
     /// Whether authentication is enabled in the restored data.
     public var isAuthEnabled = false
     /// The size of the restored database, in bytes.

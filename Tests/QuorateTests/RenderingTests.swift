@@ -233,7 +233,7 @@ struct RenderingTests {
             """
             Restoring orders would:
 
-              1. build the data from these backups; this was tried on a copy
+              1. build the data from these sources; this was tried on a copy
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
                  Taken     2026-11-22T22:57:56Z (5m ago) from orders-2
                  Revision  41900
@@ -244,7 +244,7 @@ struct RenderingTests {
               4. start one member from that data, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
               5. grow to 3 members
 
-            Restored.
+            Restored. What may be lost: revisions 41901 to 42000, and any later writes.
             The cluster has quorum now: what is written to it until the restore begins will be lost too.
             """)
     }
@@ -261,7 +261,7 @@ struct RenderingTests {
         expectLines(
             Array(lines[2..<8]) + [lines.last ?? ""],
             """
-              1. build the data from these backups; this was tried on a copy
+              1. build the data from these sources; this was tried on a copy
                  Target    before the last deletion of /orders/2
                  That is   revision 41950, entry 9: /orders/2 was deleted last by revision 41951
                  When      by 2026-11-22T23:02:56Z, when the archive saw it

@@ -77,12 +77,14 @@ extension LiveHands {
         _ request: RestoreRequest, _ options: RestoreOptions, _ builder: RestoreBuilder
     ) throws -> RestoredData {
         var notes: [String] = []
+        var survivors: [String] = []
         var result: RestoreReport?
         if let lost = options.lostCluster, options.target == .latest {
             do {
+                survivors = try builder.survivors(lost.survivors.map { "\($0)/data" }, of: lost.id)
                 var all = request
-                all.sources += try builder.survivors(lost.survivors.map { "\($0)/data" }, of: lost.id)
-                if all.sources.count > 1 { result = try Restore.run(all, disk: builder.disk, progress: builder.progress) }
+                all.sources += survivors
+                if !survivors.isEmpty { result = try Restore.run(all, disk: builder.disk, progress: builder.progress) }
             } catch {
                 notes = ["the members' data could not be read again after they were stopped: \(error)"]
             }
@@ -91,7 +93,9 @@ extension LiveHands {
         if report.revision > options.revision {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
         }
-        return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: options.sources + notes)
+        // The plan names the members' data by the paths that it had before it was moved aside.
+        let sources = survivors.map { "\($0): where a surviving member's data is now" } + options.sources + notes
+        return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: sources)
     }
 
     /// Builds the database again, where the staged one is gone or an earlier version began the restore.

@@ -34,7 +34,10 @@ struct RestoreBuilder {
         resolved.timing = report.time?.sentences ?? []
         resolved.sources = report.restored.sources
         resolved.omitted = report.omitted.map { $0 + sources.remedy }
+        resolved.usesSurvivors =
+            question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
         resolved.isAuthEnabled = report.isAuthEnabled
+
         resolved.sizeBytes = database.imageSize
         return (database, resolved)
     }

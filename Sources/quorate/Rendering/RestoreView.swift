@@ -9,7 +9,7 @@ enum RestoreView {
         let hasSnapshot = restore.status.report.map { $0.artifact != nil } ?? true
         let source =
             hasSnapshot
-            ? "these backups"
+            ? "these sources"
             : restore.spec.source.isUndo ? "what the last restore moved aside" : "what is left of the members and their WAL"
         var lines = [
             "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tried on a copy",
@@ -25,7 +25,11 @@ enum RestoreView {
             "  4. start one member from that data, as a new cluster\(old)",
             "  5. grow to \(Human.count(cluster.spec.replicas, "member"))",
         ]
-        if let report = restore.status.report { lines += ["", report.summary] }
+        if let report = restore.status.report {
+            // An earlier version's plan has no restored revision, and its summary does not list the lost ones.
+            let lost = report.revision > 0 ? "" : " What may be lost: \(self.lost(report))."
+            lines += ["", report.summary + lost]
+        }
         if cluster.condition("Quorate")?.status == .true {
             lines.append("The cluster has quorum now: what is written to it until the restore begins will be lost too.")
         }

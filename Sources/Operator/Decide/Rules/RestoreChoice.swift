@@ -12,6 +12,9 @@ struct RestoreChoice {
     /// For people.
     var origin: String {
         guard self.question.aside.isEmpty else { return "the data that the last restore moved aside" }
+        if self.resolved.usesSurvivors, self.resolved.snapshot != nil {
+            return "the backups and the surviving members' data"
+        }
         return self.resolved.snapshot?.uri ?? self.question.from ?? RestoreOptions.leftovers
     }
 }

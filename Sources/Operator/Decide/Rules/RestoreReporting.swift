@@ -30,6 +30,7 @@ extension Draft {
         var restore = restore
         var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
+        if choice.resolved.usesSurvivors { report.summary += " The surviving members' logs were read for this plan." }
         report.summary += self.usersNote(of: choice)
         let unseen = self.view.members.filter(\.isUnseen).map(\.name)
         if !unseen.isEmpty {
