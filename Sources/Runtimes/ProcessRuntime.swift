@@ -300,8 +300,7 @@ public actor ProcessRuntime: Runtime {
         self.children[pid] = directory.data
         self.endings[directory.data] = nil
         // Hold the lock until the process can be found, so that the next controller finds it.
-        try await self.waitForChild(in: directory)
-        if self.children[pid] != nil, try self.processes(on: [directory.data]).isEmpty {
+        guard try await self.waitForChild(in: directory) else {
             try ProcessHandle(pid)?.signal(SIGKILL)
             throw RuntimeError(
                 .startFailed,
@@ -313,15 +312,17 @@ public actor ProcessRuntime: Runtime {
 
     /// Waits until a child of this process is found or reaped. Neither works in its first moment, before it has a command line,
     /// nor in its last, while some of its threads still hold its files.
-    private func waitForChild(in directory: MemberDirectory) async throws(RuntimeError) {
+    /// - Returns: False if neither happened in time.
+    @discardableResult
+    private func waitForChild(in directory: MemberDirectory) async throws(RuntimeError) -> Bool {
         let deadline = self.clock.uptime() + .seconds(5)
         self.reap()
-        while self.children.values.contains(directory.data), try self.processes(on: [directory.data]).isEmpty,
-            self.clock.uptime() < deadline
-        {
+        while self.children.values.contains(directory.data), try self.processes(on: [directory.data]).isEmpty {
+            guard self.clock.uptime() < deadline else { return false }
             try await self.pause(.milliseconds(1))
             self.reap()
         }
+        return true
     }
 
     /// Watches a new process for a moment, to notice one that ends at once.
