@@ -94,7 +94,8 @@ final class MemberChannel: Sendable {
                     error, of: self.endpoint, progress, timeout: timeout, over: used?.connection.transport)
                 failure.isRepeatable = failure.error.isUnsent || method.kind.isRepeatable
                 guard let used, failure.isConnectionLost else { throw failure }
-                self.discard(used.connection)
+                // The next call connects anew, and nothing keeps trying to reach a member that may never come back.
+                self.leave { $0.number == used.connection.number }
                 guard failure.error.code == .unavailable, failure.isRepeatable, !used.isNew else { throw failure }
             }
         }
@@ -145,17 +146,6 @@ final class MemberChannel: Sendable {
             return unused
         }
         for connection in unused { connection.transport.shutDown() }
-    }
-
-    /// Stops using a connection that does not work, so that the next call connects anew and at once, and nothing tries in
-    /// the background to reach a member that may never come back.
-    private func discard(_ connection: Shared) {
-        let isThere = self.state.withLock { state in
-            let count = state.connections.count
-            state.connections.removeAll { $0.number == connection.number }
-            return state.connections.count < count
-        }
-        if isThere { connection.transport.shutDown() }
     }
 
     /// Lets calls in flight end, and takes no more.
