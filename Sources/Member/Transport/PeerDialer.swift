@@ -26,11 +26,19 @@ struct PeerDialer: Sendable {
         }
         let connected =
             switch address {
-            case .tcp(let host, let port):
-                bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1).connect(host: host, port: port)
+            case .tcp(let host, let port): Self.connect(bootstrap, host: host, port: port)
             case .unix(let path): bootstrap.connect(unixDomainSocketPath: path)
             }
         return MemberURL.isSecure(url) ? connected.flatMap { self.secure($0, address.host, url, timeout) } : connected
+    }
+
+    /// An IP address skips NIO's resolver, which works on another thread and may report back after the loop has shut down.
+    private static func connect(_ bootstrap: ClientBootstrap, host: String, port: Int) -> EventLoopFuture<any Channel> {
+        let bootstrap = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
+        guard let address = try? SocketAddress(ipAddress: host, port: port) else {
+            return bootstrap.connect(host: host, port: port)
+        }
+        return bootstrap.connect(to: address)
     }
 
     private func secure(
