@@ -22,7 +22,7 @@ struct Simulate: AsyncParsableCommand {
               quorate simulate --seed 42
               quorate simulate --seed 42 --only clusters
               quorate simulate --seed 1 --count 1000 --quiet
-              quorate simulate --seed 1 --seconds 480 --quiet --ledger reliability/ledger.ndjson
+              quorate simulate --seed 1 --seconds 480 --quiet --ledger results.ndjson
               quorate simulate --controller
             """)
 
