@@ -21,10 +21,15 @@ let isCore = Context.environment["QUORATE_CORE"] != nil
 
 let optimised: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
-/// Rooms are optimised in debug builds too: tests and simulations run them for millions of steps, and `quickstart` shows
-/// them to people.
+/// The modules that are optimised in debug builds too, because tests and simulations run them for millions of steps.
+/// Optimising a module more than doubles the time to compile it.
+let hotModules: Set = [
+    "Platform", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Histories", "Store", "HTTPServer",
+    "EmbeddedStore", "Recovery", "MemberCore", "Member", "Simulation",
+]
+
 func room(_ name: String, _ below: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: below, swiftSettings: settings + optimised)
+    .target(name: name, dependencies: below, swiftSettings: settings + (hotModules.contains(name) ? optimised : []))
 }
 
 /// - Parameter isHot: Whether the tests themselves compute enough to be optimised.
@@ -89,7 +94,7 @@ let core: [Target] = [
     .target(
         name: "FakeKubernetes", dependencies: ["Platform", "YAML", "Kubernetes"], path: "Tests/FakeKubernetes",
         swiftSettings: settings),
-    tests("KubernetesTests", ["Platform", "YAML", "Kubernetes", "FakeKubernetes"]),
+    tests("KubernetesTests", ["Platform", "YAML", "Kubernetes", "FakeKubernetes", "TestSupport"]),
     tests("TidyTests", [], isHot: true),
     tests("PlatformTests", ["Platform"]),
     tests("YAMLTests", ["YAML"]),
@@ -106,13 +111,16 @@ let core: [Target] = [
         ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "TestSupport"] + (isCore ? [] : ["EtcdClient"]),
         // What is compared with etcd itself.
         exclude: isCore ? ["DifferentialTests.swift", "ReplayTests.swift", "ReplayWorkload.swift"] : [], isHot: true),
-    tests("ReconcileTests", ["Reconcile", "Platform", "EtcdWire", "EtcdAPI", "EmbeddedStore", log]),
+    tests("ReconcileTests", ["Reconcile", "Platform", "EtcdWire", "EtcdAPI", "EmbeddedStore", log, "TestSupport"]),
     tests(
-        "EmbeddedStoreTests", ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "EmbeddedStore"],
+        "EmbeddedStoreTests",
+        ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "EmbeddedStore", "TestSupport"],
         isHot: true),
     tests("KineTableTests", ["Platform", "Domain", "CSQLite", "KineTable", "EtcdWire", "Bolt", "Recovery", "TestSupport"]),
     tests("HistoriesTests", ["Platform", "EtcdWire", "Store", "Histories"], exclude: ["Histories"]),
-    tests("DrillsTests", ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills"]),
+    tests(
+        "DrillsTests",
+        ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills", "TestSupport"]),
     tests("PagesTests", ["Platform", "YAML", "ClusterAPI", "Drills", "Pages", "TestSupport"]),
     tests("GatewayTests", ["Platform", "EtcdWire", "Gateway"], exclude: ["Answers"]),
     tests("MemberCoreTests", ["Platform", "EtcdWire", "Bolt", "WriteAheadLog", "Raft", "Store", "MemberCore"]),
@@ -121,7 +129,7 @@ let core: [Target] = [
         [
             "Platform", "Domain", "CSQLite", "EtcdWire", "EtcdAPI", "ClusterAPI", "Digests", "Backups", "WriteAheadLog",
             "Runtimes",
-            "Reconcile", "EmbeddedStore", "Recovery", "Operator", log,
+            "Reconcile", "EmbeddedStore", "Recovery", "Operator", log, "TestSupport",
         ]),
     tests(
         "MonitoringTests", ["Platform", "YAML", "ClusterAPI", "Operator", "Monitoring", "TestSupport"], exclude: ["Rules"]),
@@ -261,7 +269,7 @@ let network: [Target] = [
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOHPACK", package: "swift-nio-http2"),
         ]),
-    tests("RuntimesTests", ["Platform", "Domain", "Runtimes", "quorate"]),
+    tests("RuntimesTests", ["Platform", "Domain", "Runtimes", "quorate", "TestSupport"]),
     tests(
         "RecoveryTests",
         [
@@ -285,7 +293,7 @@ let network: [Target] = [
             "Kubernetes",
             "FakeKubernetes", "Agents", "Certificates", "TestSupport", "quorate", "Console", "EtcdWire", log,
         ], exclude: ["Stored"]),
-    tests("SimulationTests", ["Platform", "Domain", "ClusterAPI", "Reconcile", "Operator", "Simulation"]),
+    tests("SimulationTests", ["Platform", "Domain", "ClusterAPI", "Reconcile", "Operator", "Simulation", "TestSupport"]),
     tests("PeerTests", ["Platform", "EtcdWire", "Store", "MemberCore", "Member", "TestSupport"]),
     tests("RealClusterTests", ["Platform", "YAML", "EtcdWire", "Histories", "TestSupport"]),
     // Clients see members through etcd's API alone; `quorate` is what they run.
@@ -313,7 +321,7 @@ let network: [Target] = [
         ], exclude: ["Stored"]),
 ]
 
-/// Measurements. They need LMDB, so they are built only where asked for: by `scripts/benchmark`, and by the gate.
+/// Measurements. They need LMDB, so they are built only where asked for: by `scripts/benchmark`, and by CI.
 let benchmarks: [Target] = [
     .systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]),
     .executableTarget(
@@ -328,22 +336,22 @@ let hasBenchmarks = Context.environment["QUORATE_BENCHMARKS"] != nil
 
 /// What `core` needs.
 let coreLibraries: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
+    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
 ]
 
 let networkLibraries: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-    .package(url: "https://github.com/apple/swift-asn1", from: "1.7.0"),
-    .package(url: "https://github.com/apple/swift-certificates", from: "1.18.0"),
-    .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-    .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
-    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
-    .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+    .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
+    .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
+    .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
+    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
+    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+    .package(url: "https://github.com/grpc/grpc-swift-2", exact: "2.4.3"),
+    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", exact: "2.9.2"),
+    .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
+    .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
 ]
 
 let products: [Product] = [

@@ -25,6 +25,8 @@ public final class ServerSecurity: Sendable {
         /// What the client may speak (ALPN), the one that the server likes best first: its order counts, not the client's. By
         /// default who can speak HTTP/1 does, and gRPC offers nothing but h2.
         public var protocols = ["http/1.1", "h2"]
+        /// How long a connection that the server closes waits for the client's `close_notify`.
+        public var closeTimeoutSeconds: Int64 = 5
 
         public init(files: TLSFiles, requiresCertificate: Bool) {
             self.files = files
@@ -105,6 +107,7 @@ public final class ServerSecurity: Sendable {
         configuration.maximumTLSVersion = rules.maximumVersion
         if !rules.cipherSuites.isEmpty { configuration.cipherSuiteValues = try CipherSuites.values(rules.cipherSuites) }
         configuration.applicationProtocols = rules.protocols
+        configuration.shutdownTimeout = .seconds(rules.closeTimeoutSeconds)
         if rules.requiresCertificate {
             configuration.certificateVerification = .noHostnameVerification
             configuration.trustRoots = .certificates(Self.named(material.authorities ?? []))

@@ -54,17 +54,17 @@ public struct HTTP1Response: Sendable {
 
 /// Writes the body of an answer, part by part. Of use until the function that it was given to returns.
 public struct HTTP1Writer: Sendable {
-    let loop: any EventLoop
-    /// Hands a part to the connection, from any thread. The promise is kept when there is room for the next.
-    let send: @Sendable (_ bytes: [UInt8], _ hasRoom: EventLoopPromise<Void>) -> Void
+    /// Resumed when there is room for the next part, or with an error when there never will be.
+    typealias Continuation = CheckedContinuation<Void, any Error>
+
+    /// Hands a part to the connection, from any thread.
+    let send: @Sendable (_ bytes: [UInt8], _ hasRoom: Continuation) -> Void
 
     /// Sends a part, and returns when there is room for the next: a client that does not read is waited for.
     ///
     /// - Throws: `CancellationError` when the client is gone, or when the server shuts down and the client does not read.
     public func write(_ bytes: [UInt8]) async throws {
-        let hasRoom = self.loop.makePromise(of: Void.self)
-        self.send(bytes, hasRoom)
-        try await hasRoom.futureResult.get()
+        try await withCheckedThrowingContinuation { self.send(bytes, $0) }
     }
 }
 

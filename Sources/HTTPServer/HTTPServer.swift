@@ -163,10 +163,10 @@ public final class HTTPServer: Sendable {
         ]
         try? await empty.futureResult.get()
         self.isOver.store(true, ordering: .releasing)
-        // Calls that this process makes itself have no connection that was waited for.
-        for mailbox in self.mailboxes { mailbox.loop.execute { mailbox.connections.value.closeAll() } }
         for timer in timers { timer.cancel() }
         for tick in self.state.withLock(\.ticks) { tick.cancel() }
+        // Calls that this process makes itself have no connection that was waited for.
+        for mailbox in self.mailboxes { await mailbox.gate.close { mailbox.connections.value.closeAll() } }
     }
 
     // MARK: Listening
@@ -261,20 +261,22 @@ public final class HTTPServer: Sendable {
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         let handler = HTTP1Channel(
-            answer, limits: self.configuration.limits, connections: connections, place: place,
+            answer, limits: self.configuration.limits, connections: connections, gate: self.gate(of: connections), place: place,
             peer: Self.text(channel.remoteAddress), presence: presence)
         try channel.pipeline.syncOperations.addHandler(handler)
     }
 
     private func rpc(_ channel: any Channel, _ place: RPCConnection.Place, _ connections: LoopConnections) -> RPCConnection {
-        let (loop, bound) = (channel.eventLoop, NIOLoopBound(connections, eventLoop: channel.eventLoop))
-        let plain = PlainRequests.Service(handler: self.http1, loop: loop) { turn, gone in
-            loop.execute { if !bound.value.turn(place, turn) { gone() } }
+        let (gate, bound) = (self.gate(of: connections), NIOLoopBound(connections, eventLoop: channel.eventLoop))
+        let plain = PlainRequests.Service(handler: self.http1) { turn, gone in
+            if !gate.execute({ if !bound.value.turn(place, turn) { gone() } }) { gone() }
         }
         return RPCConnection(
             configuration: self.configuration, methods: self.methods, place: place, client: Self.client(channel),
             counter: connections.counter, plain: plain, now: .now())
     }
+
+    private func gate(of connections: LoopConnections) -> LoopGate { self.mailboxes[Int(connections.number)].gate }
 
     private func connectionClosed() {
         let whenEmpty = self.state.withLock { state in

@@ -29,18 +29,21 @@ public struct ReplyBatch: Sendable {
         var isSmallReply: Bool { if case .reply = self.kind { true } else { false } }
 
         /// Tells the writer of a stream that the event loop has these bytes now.
-        /// - Parameter queue: Takes its bytes before they stop counting as in transit.
         @inline(__always)
-        func arrive(after queue: () -> Void = {}) {
+        func arrive() {
             switch self.kind {
-            case .message(let stream):
-                queue()
-                stream.arrived(self.count)
-            case .messages(let stream, _, let source):
-                let count = source.left
-                queue()
-                stream.arrived(count)
-            case .reply, .longReply, .finish, .resume: queue()
+            case .message(let stream): stream.arrived(self.count)
+            case .messages(let stream, _, let source): stream.arrived(source.left)
+            case .reply, .longReply, .finish, .resume: break
+            }
+        }
+
+        /// Releases the bytes of a message whose call has ended.
+        func discard() {
+            self.arrive()
+            switch self.kind {
+            case .message(let stream), .messages(let stream, _, _): _ = stream.waiting(0)
+            case .reply, .longReply, .finish, .resume: break
             }
         }
     }

@@ -6,10 +6,11 @@ public final class StreamCall: Sendable {
     public var id: CallID { self.context.id }
     private let highMark: Int
     private let lowMark: Int
-    /// Bytes handed over by writers that the event loop has not seen yet.
-    private let inTransit = Atomic<Int>(0)
-    /// Bytes that wait at the event loop for the client to read.
-    private let queued = Atomic<Int>(0)
+    /// Bytes that writers have handed over and the connection has not sent. One counter, so that a message on its way from a
+    /// writer to the connection's queue is never counted twice or not at all.
+    private let pending = Atomic<Int>(0)
+    /// The part of `pending` that has reached the event loop. Only the event loop uses it.
+    private let atEventLoop = Atomic<Int>(0)
     /// A writer was told to wait and is to be told when it may go on.
     private let isAwaited = Atomic<Bool>(false)
 
@@ -20,9 +21,7 @@ public final class StreamCall: Sendable {
     }
 
     /// Bytes handed over that the connection has not sent.
-    public var pendingBytes: Int {
-        self.inTransit.load(ordering: .sequentiallyConsistent) + self.queued.load(ordering: .sequentiallyConsistent)
-    }
+    public var pendingBytes: Int { self.pending.load(ordering: .sequentiallyConsistent) }
 
     /// Whether the client reads fast enough. Once this has been false, ``StreamHandler/becameWritable()`` follows when what
     /// is under way has sunk below the low mark. A writer that goes on regardless is ended at the configured limit.
@@ -34,21 +33,21 @@ public final class StreamCall: Sendable {
     }
 
     /// Whether the event loop has seen all that was handed over.
-    var inTransitIsZero: Bool { self.inTransit.load(ordering: .sequentiallyConsistent) == 0 }
+    var inTransitIsZero: Bool { self.pendingBytes == self.atEventLoop.load(ordering: .relaxed) }
 
     func handedOver(_ count: Int) {
-        self.inTransit.add(count, ordering: .sequentiallyConsistent)
+        self.pending.add(count, ordering: .sequentiallyConsistent)
     }
 
-    /// On the event loop.
+    /// Called on the event loop. The bytes stay pending until ``waiting(_:)`` reports how many are still queued.
     func arrived(_ count: Int) {
-        self.inTransit.subtract(count, ordering: .sequentiallyConsistent)
+        self.atEventLoop.add(count, ordering: .relaxed)
     }
 
     /// On the event loop: so much waits there.
     /// - Returns: Whether a writer that waits may go on.
     func waiting(_ count: Int) -> Bool {
-        self.queued.store(count, ordering: .sequentiallyConsistent)
+        self.pending.add(count - self.atEventLoop.exchange(count, ordering: .relaxed), ordering: .sequentiallyConsistent)
         guard self.isAwaited.load(ordering: .sequentiallyConsistent), self.pendingBytes <= self.lowMark else { return false }
         return self.isAwaited.exchange(false, ordering: .sequentiallyConsistent)
     }

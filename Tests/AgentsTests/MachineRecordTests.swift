@@ -15,7 +15,7 @@ internal import Testing
 @testable internal import quorate
 
 /// Controllers with memories of their own, and an agent, in this process. No engine runs.
-@Suite("Records on machines with agents", .timeLimit(.minutes(1)))
+@Suite("Records on machines with agents", .timeLimit(.minutes(5)))
 struct MachineRecordTests {
     private static func file(in directory: String) -> String { "\(directory)/a/clusters/default.orders/cluster.json" }
 
@@ -228,7 +228,7 @@ private struct TestController {
 
     func awaitsMachine() async throws {
         let place = Places(MachineRecordTests.cluster(in: self.path, on: ["a"])).cluster
-        try await poll(within: .seconds(20), "a machine is ready") {
+        try await poll("a machine is ready") {
             await self.hosts.hosts(for: place).contains(where: \.isReady) ? () : nil
         }
     }

@@ -8,7 +8,7 @@ internal import Testing
 
 @testable internal import Agents
 
-@Suite("An agent as the first process of a pod", .timeLimit(.minutes(1)))
+@Suite("An agent as the first process of a pod", .timeLimit(.minutes(5)))
 struct PodAgentTests {
     // MARK: What its Secret says
 
@@ -196,7 +196,7 @@ private struct TestPod {
     }
 
     func awaits(_ path: String, status: Int = 200) async throws {
-        _ = try await poll(within: .seconds(20), "\(path) answers \(status)") {
+        _ = try await poll("\(path) answers \(status)") {
             Loopback.get(path, port: self.probes) == status ? () : nil
         }
     }

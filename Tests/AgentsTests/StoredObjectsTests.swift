@@ -10,6 +10,7 @@ internal import Operator
 internal import Platform
 internal import Reconcile
 internal import Runtimes
+internal import TestSupport
 internal import Testing
 internal import YAML
 
@@ -70,7 +71,7 @@ private struct StoredObjects {
 
     let items: [Node]
     let server: FakeKubernetes
-    private let clock = HurriedClock()
+    private let clock = TestClock.skippingSleeps(uptime: .seconds(1000))
     private let disk = SimulatedDisk(seed: 1)
     private let home: String
     private let client: KubernetesClient
@@ -107,7 +108,7 @@ private struct StoredObjects {
         try await self.pushed.load()
         let pushed = self.pushed
         let following = Task { await pushed.follow() }
-        for _ in 0..<100_000 where !self.server.rights.needed.contains("watch etcdclusters.quorate.dev") { await Task.yield() }
+        try await waitUntil("clusters are watched") { self.server.rights.needed.contains("watch etcdclusters.quorate.dev") }
         following.cancel()
         await following.value
     }

@@ -1,6 +1,7 @@
 internal import Platform
 internal import Runtimes
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 
 @testable internal import Agents
@@ -58,7 +59,7 @@ struct TermGateTests {
         for await _ in began {}
         async let new: Void = gate.pass(2) { () throws(RuntimeError) in order.add("new") }
         // The older one has lost its right by now, whatever it still has under way.
-        while (try? await gate.pass(1) { () throws(RuntimeError) in }) != nil { await Task.yield() }
+        try await waitUntil("the old term is refused") { (try? await gate.pass(1) { () throws(RuntimeError) in }) == nil }
         release.finish()
         _ = try await (old, new)
         #expect(order.all == ["old", "new"])

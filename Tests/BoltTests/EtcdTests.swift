@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Real etcd as the judge, both ways.
-@Suite(.timeLimit(.minutes(4)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite(.timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct EtcdTests {
     private static let key = Array("key".utf8)
 
@@ -115,7 +115,7 @@ struct EtcdTests {
         #expect(refused?.what.contains("another process") == true, "etcd holds its own lock")
 
         member.signal(15)
-        let database = try await poll(within: .seconds(20), "etcd \(version) ends and gives up its lock") {
+        let database = try await poll("etcd \(version) ends and gives up its lock") {
             try? BoltDatabase.open(path, disk: RealDisk())
         }
         let before = try RealDisk().checked(path)

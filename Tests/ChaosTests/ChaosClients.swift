@@ -42,7 +42,7 @@ final class ChaosClients: Sendable {
     /// Waits until so many more requests are answered.
     func waitForProgress(of count: Int) async throws {
         let goal = self.state.withLock { $0.answered } + count
-        try await poll(within: .seconds(40), "\(count) requests are answered") {
+        try await poll("\(count) requests are answered") {
             self.state.withLock { $0.answered } >= goal ? () : nil
         }
     }

@@ -51,7 +51,7 @@ final class ChaosCluster {
 
     /// The place of the member that leads, as some member sees it.
     func leader() async throws -> Int {
-        try await poll(within: .seconds(20), "there is a leader") {
+        try await poll("there is a leader") {
             for (place, member) in self.members.enumerated() {
                 guard let status = try? await member.connection.status() else { continue }
                 if status.leader != 0, status.leader == status.header.memberID { return place }
@@ -69,7 +69,7 @@ final class ChaosCluster {
 
     /// Does this to what is sent between a member and all others, both ways.
     func isolate(_ place: Int, _ rule: PeerProxy.Rule?) async throws {
-        let id = try await poll(within: .seconds(20), "\(self.members[place].name) tells its id") {
+        let id = try await poll("\(self.members[place].name) tells its id") {
             try? await self.members[place].id()
         }
         self.members[place].proxy.set(rule, from: nil)
@@ -109,7 +109,7 @@ final class ChaosCluster {
         _ members: [ChaosMember], _ what: String, _ ask: (any EtcdConnection) async throws(EtcdError) -> Void
     ) async throws {
         let last = Mutex<EtcdError?>(nil)
-        try await poll(within: .seconds(30), every: .milliseconds(100), "\(what): \(last.withLock { "\($0, default: "-")" })") {
+        try await poll(every: .milliseconds(100), "\(what): \(last.withLock { "\($0, default: "-")" })") {
             for member in members {
                 do throws(EtcdError) {
                     try await ask(member.connection)
@@ -131,7 +131,7 @@ final class ChaosCluster {
         for member in self.members { try await member.waitUntilHealthy() }
         for member in self.members {
             let everything = EtcdRequest.range(RangeRequest(key: [0], rangeEnd: [0]))
-            let reply = try await poll(within: .seconds(20), "\(member.name) answers") { () -> EtcdReply? in
+            let reply = try await poll("\(member.name) answers") { () -> EtcdReply? in
                 let number = history.invoke(client: -1, everything)
                 guard case .reply(let reply) = await member.connection.outcome(of: everything) else { return nil }
                 history.complete(number, reply)

@@ -94,7 +94,7 @@ final class ChaosMember: Sendable {
     func stop() async throws {
         guard let child = self.child.withLock(\.self) else { return }
         child.signal(SIGTERM)
-        let status = try await poll(within: .seconds(20), "\(self.name) ends in order") { child.status }
+        let status = try await poll("\(self.name) ends in order") { child.status }
         guard status == 0 else { throw TestSupportError("\(self.name) ended with \(status): \(self.log.suffix(3000))") }
     }
 
@@ -126,7 +126,7 @@ final class ChaosMember: Sendable {
 
     /// Waits until it serves and its cluster has a leader.
     func waitUntilHealthy() async throws {
-        try await poll(within: .seconds(30), "\(self.name) is healthy; its log:\n\(self.log.suffix(3000))") {
+        try await poll("\(self.name) is healthy; its log:\n\(self.log.suffix(3000))") {
             guard !self.hasEnded else { throw TestSupportError("\(self.name) ended; its log:\n\(self.log.suffix(3000))") }
             return Loopback.get("/health", port: self.clientPort) == 200 ? () : nil
         }

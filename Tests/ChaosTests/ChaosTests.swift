@@ -17,7 +17,7 @@ struct ChaosTests {
         + (EtcdVersion.v35.isEnabled
             ? [[.ours, .ours, .etcd(.v35)], [.etcd(.v35), .etcd(.v35), .ours]] : [])
 
-    @Test("Faults of every kind", .timeLimit(.minutes(10)), arguments: Self.kinds)
+    @Test("Faults of every kind", .timeLimit(.minutes(10)), arguments: sampled(Self.kinds, usual: 2))
     func faults(_ kinds: [ChaosMember.Kind]) async throws {
         let rounds = Environment.number("QUORATE_CHAOS_ROUNDS") ?? 1
         let seed = Environment.seed

@@ -8,42 +8,36 @@ import Testing
 
 @Suite("A member with few files", .enabled(if: EtcdVersion.v35.isEnabled, "etcd 3.5 is not installed"))
 struct CrowdedTests {
-    @Test("More connections than it may have files keep none from its log and its database", .timeLimit(.minutes(1)))
+    @Test("More connections than it may have files keep none from its log and its database", .timeLimit(.minutes(5)))
     func files() async throws {
         // Without -S the limit cannot be raised again.
         let few = ["/bin/sh", "-c", "ulimit -n 256 && exec \"$0\" \"$@\""] + EtcdProcess.quorate
         let member = try await EtcdProcess.start(EtcdBinary.find(.v35), program: few)
-        let connector = GRPCConnector()
-        let connection = connector.connect(to: [member.clientURL], timeout: .seconds(10), as: nil)
-        _ = try await connection.put(PutRequest(key: [1], value: [1]))
-        // A watch has a connection of its own, which is in use and must stay.
-        let (responses, sender) = AsyncStream.makeStream(of: WatchResponse.self)
-        let watch = Task {
-            defer { sender.finish() }
-            try await connection.watch(WatchCreateRequest(key: [2])) { sender.yield($0) }
+        // The watch keeps this connection in use, so that it is not closed to make room.
+        let client = try RawWatchStream(to: member.clientPort)
+        try await onOwnThread {
+            try client.watch(WatchCreateRequest(key: [1], rangeEnd: [9]))
+            try client.read(created: 1, events: 0)
         }
-        defer { watch.cancel() }
-        var told = responses.makeAsyncIterator()
-        #expect(await told.next()?.created == true)
         let crowd = try (0..<400).map { _ in try #require(Sockets.connect(to: member.clientPort)) }
         defer { for socket in crowd { close(socket) } }
-        // As who speaks HTTP/2 may be silent for hours.
+        // An HTTP/2 client may be silent for hours.
         let hello = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + [0, 0, 0, 4, 0, 0, 0, 0, 0]
         for socket in crowd { _ = Sockets.send(hello[...], socket) }
-        // Who has no place is told so at once.
-        try await poll(within: .seconds(5), "all but 128 are closed") {
-            crowd.count(where: { Self.isClosed($0) }) >= 400 - 128 ? () : nil
+
+        // Files are scarcest while the member still accepts the crowd. Defragmentation needs one for the new database.
+        let (put, defragmented) = try await onOwnThread {
+            let put = try client.call("/etcdserverpb.KV/Put", PutRequest(key: [1], value: [1]).encoded(), stream: 3)
+            return (put, try client.call("/etcdserverpb.Maintenance/Defragment", [], stream: 5))
         }
-        // The connection of the first put was idle for longest and has made room. A write over it would race with its end.
-        let newcomer = GRPCConnector()
-        let late = newcomer.connect(to: [member.clientURL], timeout: .seconds(10), as: nil)
-        _ = try await late.put(PutRequest(key: [2], value: [2]))
-        #expect(await told.next()?.events.map(\.kv.value) == [[2]])
-        // Writes a new database beside the old one.
-        _ = try await late.defragment()
-        #expect(try await late.range(RangeRequest(key: [1], rangeEnd: [3])).kvs.count == 2)
-        watch.cancel()
-        await newcomer.close()
+        #expect(put != nil && defragmented != nil, "\(member.log)")
+
+        try await waitUntil("all but 128 are closed") { crowd.count(where: { Self.isClosed($0) }) >= 400 - 128 }
+        let connector = GRPCConnector()
+        let newcomer = connector.connect(to: [member.clientURL], timeout: hangTimeout, as: nil)
+        _ = try await newcomer.put(PutRequest(key: [2], value: [2]))
+        #expect(try await newcomer.range(RangeRequest(key: [1], rangeEnd: [3])).kvs.count == 2)
+        try await onOwnThread { try client.read(created: 1, events: 2) }
         await connector.close()
         try await member.stop()
     }

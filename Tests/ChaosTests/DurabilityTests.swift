@@ -25,7 +25,7 @@ struct DurabilityTests {
         + (EtcdVersion.v35.isEnabled ? [Case(kinds: [.etcd(.v35)], slow: [0], answersTooSoon: true)] : [])
         + (EtcdVersion.v34.isEnabled ? [Case(kinds: [.etcd(.v34)], slow: [0])] : [])
 
-    @Test("Puts wait for the disk", .timeLimit(.minutes(2)), arguments: Self.cases)
+    @Test("Puts wait for the disk", .timeLimit(.minutes(5)), arguments: sampled(Self.cases, usual: 3))
     func putsWait(_ it: Case) async throws {
         let delay = 250
         let wrappers = Dictionary(uniqueKeysWithValues: it.slow.map { ($0, SlowSync.wrapper(delay)) })
@@ -60,7 +60,7 @@ struct DurabilityTests {
         }
     }
 
-    @Test("One of three has a slow disk", .timeLimit(.minutes(3)))
+    @Test("One of three has a slow disk", .timeLimit(.minutes(5)))
     func slowDisk() async throws {
         let seed = Environment.seed
         var random = SeededRandom(seed: seed)

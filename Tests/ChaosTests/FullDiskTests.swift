@@ -8,7 +8,7 @@ import Testing
 /// places, and lets a part of a write through.
 @Suite("Full disks")
 struct FullDiskTests {
-    @Test("One of three has no room, whoever leads", .timeLimit(.minutes(3)))
+    @Test("One of three has no room, whoever leads", .timeLimit(.minutes(5)))
     func fullDisk() async throws {
         let seed = Environment.seed
         var random = SeededRandom(seed: seed)
@@ -30,7 +30,7 @@ struct FullDiskTests {
             // A file system has room by the block; the first is for what the member says of it.
             try await member.limitFiles(4096 * Int.random(in: 1...50, using: &random))
             try await clients.waitForProgress(of: 40)
-            try await poll(within: .seconds(20), "\(member.name) has no room and ends; its log:\n\(member.log)") {
+            try await poll("\(member.name) has no room and ends; its log:\n\(member.log)") {
                 member.hasEnded ? () : nil
             }
             #expect(member.log.contains(member.dataDirectory), "it says which file; \(cluster.story)")

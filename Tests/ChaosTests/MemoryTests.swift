@@ -21,7 +21,7 @@ struct MemoryTests {
         let member = cluster.members[0]
         let connection = cluster.patientConnection(to: 0)
         let before = try member.memory()
-        let streams = try await onThread {
+        let streams = try await onOwnThread {
             try (0..<(count / perStream)).map { number in
                 let stream = try RawWatchStream(to: member.clientPort)
                 for watch in 0..<perStream {
@@ -37,7 +37,7 @@ struct MemoryTests {
         let created = try member.memory()
         for round in 1...5 {
             _ = try await connection.put(PutRequest(key: [1], value: [UInt8(round)]))
-            try await onThread {
+            try await onOwnThread {
                 for stream in streams { try stream.read(created: perStream, events: perStream / 2 * round) }
             }
         }
@@ -53,7 +53,7 @@ struct MemoryTests {
         let cluster = try await ChaosCluster([.ours])
         let member = cluster.members[0]
         let stream = try RawWatchStream(to: member.clientPort)
-        try await onThread {
+        try await onOwnThread {
             for _ in 0..<500 { try stream.watch(WatchCreateRequest(key: [1])) }
             try stream.read(created: 500, events: 0)
         }
@@ -62,7 +62,7 @@ struct MemoryTests {
         let put = PutRequest(key: [1], value: [UInt8](repeating: 7, count: 256 << 10))
         for _ in 0..<2 { _ = try await cluster.patientConnection(to: 0).put(put) }
         #expect(try member.memory() < before + 16 * Self.megabyte)
-        try await onThread { try stream.read(created: 500, events: 1000) }
+        try await onOwnThread { try stream.read(created: 500, events: 1000) }
         await cluster.stop()
     }
 
@@ -78,7 +78,7 @@ struct MemoryTests {
         let cluster = try await ChaosCluster([.ours])
         let other = try await ChaosCluster([.ours])
         let port = cluster.members[0].clientPort
-        let streams = try await onThread {
+        let streams = try await onOwnThread {
             try (0..<readers).map { _ in
                 let stream = try RawWatchStream(to: port, readsLittle: readsLittle)
                 try stream.watch(WatchCreateRequest(key: [0], rangeEnd: [0]))
@@ -110,7 +110,7 @@ struct MemoryTests {
         precondition(readers * sent > 4 * bound, "so little is written that the test could not fail")
         #expect(with < without + bound, "\(text)")
         // And they go on where they stopped: one may tell for all.
-        if !readsLittle { try await onThread { try streams[0].read(created: 1, events: rounds / 4 * 4) } }
+        if !readsLittle { try await onOwnThread { try streams[0].read(created: 1, events: rounds / 4 * 4) } }
         await cluster.stop()
         await other.stop()
     }

@@ -14,6 +14,9 @@ final class RawWatchStream: Sendable {
     fileprivate struct Reading {
         var frames: [UInt8] = []
         var messages: [UInt8] = []
+        /// By stream: the bodies of unary responses, and the streams that have ended.
+        var responses: [Int: [UInt8]] = [:]
+        var ended: Set<Int> = []
         var created = 0
         var events = 0
     }
@@ -27,16 +30,7 @@ final class RawWatchStream: Sendable {
         let most: [UInt8] = [0x7F, 0xFF, 0xFF, 0xFF]
         bytes += readsLittle ? Self.frame(4, []) : Self.frame(4, [0, 4] + most)
         if !readsLittle { bytes += Self.frame(8, [0x7F, 0xFF, 0, 0]) }
-        let fields = [
-            (":method", "POST"), (":scheme", "http"), (":path", "/etcdserverpb.Watch/Watch"), (":authority", "127.0.0.1"),
-            ("content-type", "application/grpc"), ("te", "trailers"),
-        ]
-        let block = fields.flatMap { name, value -> [UInt8] in
-            // Literal, not indexed, not compressed (RFC 7541, 6.2.2).
-            [0, UInt8(name.utf8.count)] + Array(name.utf8) + [UInt8(value.utf8.count)] + Array(value.utf8)
-        }
-        bytes += Self.frame(1, flags: 4, stream: 1, block)
-        try self.send(bytes)
+        try self.send(bytes + Self.headers("/etcdserverpb.Watch/Watch", stream: 1))
     }
 
     deinit {
@@ -53,24 +47,51 @@ final class RawWatchStream: Sendable {
         guard Sockets.send(bytes[...], self.socket) else { throw TestSupportError("the connection is gone: errno \(errno)") }
     }
 
-    func watch(_ request: WatchCreateRequest) throws {
-        let message = WatchRequest.create(request).encoded()
+    private static func headers(_ path: String, stream: UInt8) -> [UInt8] {
+        let fields = [
+            (":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "127.0.0.1"),
+            ("content-type", "application/grpc"), ("te", "trailers"),
+        ]
+        let block = fields.flatMap { name, value -> [UInt8] in
+            // Literal, not indexed, not compressed (RFC 7541, 6.2.2).
+            [0, UInt8(name.utf8.count)] + Array(name.utf8) + [UInt8(value.utf8.count)] + Array(value.utf8)
+        }
+        return Self.frame(1, flags: 4, stream: stream, block)
+    }
+
+    private static func prefixed(_ message: [UInt8]) -> [UInt8] {
         let length = UInt32(message.count)
-        let prefix = [0, UInt8(length >> 24), UInt8(length >> 16 & 255), UInt8(length >> 8 & 255), UInt8(length & 255)]
-        try self.send(Self.frame(0, stream: 1, prefix + message))
+        return [0, UInt8(length >> 24), UInt8(length >> 16 & 255), UInt8(length >> 8 & 255), UInt8(length & 255)] + message
+    }
+
+    func watch(_ request: WatchCreateRequest) throws {
+        try self.send(Self.frame(0, stream: 1, Self.prefixed(WatchRequest.create(request).encoded())))
+    }
+
+    /// Makes a unary call on the watch's connection, as etcd's Go client does.
+    /// - Parameter stream: An odd number above that of the previous call, and above 1.
+    /// - Returns: The response message; nil if the call failed.
+    func call(_ path: String, _ request: [UInt8], stream: UInt8) throws -> [UInt8]? {
+        try self.send(Self.headers(path, stream: stream) + Self.frame(0, flags: 1, stream: stream, Self.prefixed(request)))
+        try self.read("the response to \(path)") { $0.ended.contains(Int(stream)) }
+        return self.reading.withLock { $0.responses[Int(stream)].map { Array($0.dropFirst(5)) } }
     }
 
     /// Reads until so many watches were created and so many events told, in all.
     func read(created: Int, events: Int) throws {
+        try self.read("\(created) watches and \(events) events") { $0.created >= created && $0.events >= events }
+    }
+
+    private func read(_ what: String, until isDone: (Reading) -> Bool) throws {
         try self.reading.withLock { reading in
-            var limit = timeval(tv_sec: 20, tv_usec: 0)
+            var limit = timeval(tv_sec: Int(hangTimeout.components.seconds), tv_usec: 0)
             unsafe setsockopt(self.socket, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
             var part = [UInt8](repeating: 0, count: 262_144)
-            while reading.created < created || reading.events < events {
+            while !isDone(reading) {
                 let count = unsafe recv(self.socket, &part, part.count, 0)
                 guard count > 0 else {
                     throw TestSupportError(
-                        "\(reading.created) of \(created) created, \(reading.events) of \(events) events; errno \(errno)")
+                        "expected \(what), got \(reading.created) watches and \(reading.events) events; errno \(errno)")
                 }
                 reading.frames += part[..<count]
                 for answer in try reading.takeFrames() { try self.send(answer) }
@@ -91,7 +112,9 @@ extension RawWatchStream.Reading {
             guard self.frames.count >= end else { break }
             let payload = Array(self.frames[(start + 9)..<end])
             switch (head[3], head[4] & 1) {
-            case (0, _): self.messages += payload
+            case (0, _) where head[8] == 1: self.messages += payload
+            case (0, _): self.responses[head[8], default: []] += payload
+            case (1, 1): self.ended.insert(head[8])
             case (3, _), (7, _): throw TestSupportError("the stream is ended: \(payload)")
             case (4, 0): answers.append(RawWatchStream.frame(4, flags: 1, []))
             case (6, 0): answers.append(RawWatchStream.frame(6, flags: 1, payload))
@@ -115,12 +138,5 @@ extension RawWatchStream.Reading {
             start += 5 + length
         }
         self.messages.removeFirst(start)
-    }
-}
-
-/// Runs what blocks on a thread of its own.
-func onThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        startThread(named: "blocking") { continuation.resume(with: Result { try body() }) }
     }
 }

@@ -22,7 +22,7 @@ private struct Follower {
     var key: [UInt8] { Array(self.output.prefix { $0 != "\n" }.utf8) }
 
     func says(_ text: String, after step: () async throws -> Void = {}) async throws {
-        try await poll(within: .seconds(20), every: .milliseconds(50), "\(self.name) says \(text), not: \(self.output)") {
+        try await poll(every: .milliseconds(50), "\(self.name) says \(text), not: \(self.output)") {
             guard self.process.status == nil else { throw TestSupportError("\(self.name) gave up: \(self.output)") }
             try await step()
             return self.output.contains(text) ? () : nil
@@ -33,7 +33,7 @@ private struct Follower {
 /// etcdctl 3.5.1 has etcd's Go client with a gRPC library that gives up a stream for good where others try again.
 @Suite("Clients of members that are restarted in turn", .enabled(if: EtcdVersion.v35.isEnabled, "etcd 3.5 is not installed"))
 struct RollingTests {
-    @Test("Watches, locks and elections go on", .timeLimit(.minutes(2)))
+    @Test("Watches, locks and elections go on", .timeLimit(.minutes(5)))
     func rolling() async throws {
         let cluster = try await ChaosCluster([.ours, .ours, .ours])
         let connection = cluster.patientConnection(to: 0)
@@ -42,7 +42,7 @@ struct RollingTests {
         }
         func waitForTwo(_ prefix: String) async throws {
             let range = RangeRequest(key: Array("\(prefix)/".utf8), rangeEnd: Array("\(prefix)0".utf8))
-            try await poll(within: .seconds(20), "two want \(prefix)") {
+            try await poll("two want \(prefix)") {
                 try await connection.range(range).count == 2 ? () : nil
             }
         }

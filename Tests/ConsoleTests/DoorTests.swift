@@ -83,7 +83,7 @@ import YAML
                 withExtendedLifetime(others) {}
             }
             // The others have ended.
-            try await poll(within: .seconds(20), "there is room again") {
+            try await poll("there is room again") {
                 try await server.get("/version").code == 200 ? () : nil
             }
             #expect(try await server.send(.POST, Server.clusters, clusterText("seen")).code == 201)

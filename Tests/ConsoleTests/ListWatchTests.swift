@@ -8,6 +8,7 @@ import NIOHTTP1
 import Operator
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 import YAML
 
@@ -161,9 +162,8 @@ import YAML
     /// A reader that takes nothing is ended, and the store never waits for it.
     @Test func slowReadersAreEnded() async throws {
         try await Server.run { server async throws in
-            let (ended, end) = AsyncStream.makeStream(of: Void.self)
-            // The time-out is given up once nothing more is put into the backlog.
-            let listing = Listing(store: server.store, clock: WatchedClock { end.finish() }, logger: .init(label: "test"))
+            let clock = TestClock()
+            let listing = Listing(store: server.store, clock: clock, logger: .init(label: "test"))
             let request = try APIRequest(method: "GET", target: "\(Server.clusters)?watch=true&resourceVersion=1")
             let collection = ObjectCollection.resources(EtcdCluster.self)
             guard case .watch(let stream) = try await listing.respond(to: request, collection, namespace: "default") else {
@@ -178,36 +178,20 @@ import YAML
                     lines.value.append(line)
                 }
             }
+            try await clock.waitForSleepers(1)
             var cluster = EtcdCluster(metadata: ObjectMeta(name: "busy"), spec: EtcdClusterSpec())
             for step in 0..<(WatchStream.backlog + 200) {
                 cluster.spec.replicas = step % 9 + 1
                 let put = PutRequest(key: Array(cluster.storeKey.utf8), value: cluster.json())
                 _ = try await server.store.put(put)
             }
-            for await _ in ended {}
+            // The watch cancels its timeout once it adds nothing more to the backlog.
+            try await clock.waitForSleepers(0)
             holder.finish()
             try await reading.value
             #expect(lines.value.count <= WatchStream.backlog + 2)
             let last = try Node.read(json: try #require(lines.value.last))
             #expect(last["type"]?.string == "ERROR" && last["object"]?["code"]?.int == 410)
         }
-    }
-}
-
-/// The machine's clock. Tells when a sleep has ended.
-private struct WatchedClock: WallClock {
-    let clock = SystemClock()
-    let onWake: @Sendable () -> Void
-
-    init(_ onWake: @escaping @Sendable () -> Void) {
-        self.onWake = onWake
-    }
-
-    func now() -> Timestamp { self.clock.now() }
-    func uptime() -> Duration { self.clock.uptime() }
-
-    func sleep(for duration: Duration) async throws {
-        defer { self.onWake() }
-        try await self.clock.sleep(for: duration)
     }
 }

@@ -7,7 +7,7 @@ internal import Testing
 
 @testable internal import Console
 
-@Suite("The address for metrics alone", .timeLimit(.minutes(2)))
+@Suite("The address for metrics alone", .timeLimit(.minutes(5)))
 struct MetricsServerTests {
     private struct Desk: Sendable {
         var address: ListenAddress

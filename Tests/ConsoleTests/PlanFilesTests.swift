@@ -3,22 +3,11 @@ import EmbeddedStore
 import Logging
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 import YAML
 
 @testable import Console
-
-/// A clock on which every wait is over at once.
-private struct HastyClock: WallClock {
-    private let clock = SystemClock()
-
-    func now() -> Timestamp { self.clock.now() }
-    func uptime() -> Duration { self.clock.uptime() }
-    func sleep(for duration: Duration) async throws {
-        try Task.checkCancellation()
-        await Task.yield()
-    }
-}
 
 @Suite("A plan is of what the spec files say now")
 struct PlanFilesTests {
@@ -32,10 +21,14 @@ struct PlanFilesTests {
         try desk.disk.rename("/\(name)", to: "/specs/\(name).yaml")
     }
 
-    @Test("Who asks for a plan waits until the files are read that were saved a moment ago", .timeLimit(.minutes(1)))
+    @Test("Who asks for a plan waits until the files are read that were saved a moment ago", .timeLimit(.minutes(5)))
     func catchUp() async throws {
         let desk = try await SpecDesk()
-        let files = SpecFiles(["/specs"], disk: desk.disk, clock: HastyClock(), log: desk.log.logger)
+        try await desk.clock.endingSleeps(upTo: .seconds(60)) { try await Self.catchUp(desk) }
+    }
+
+    private static func catchUp(_ desk: SpecDesk) async throws {
+        let files = desk.files
         // One that does not lead reads no files, and keeps nobody waiting.
         try Self.save(spec("orders", "replicas: 3"), as: "orders", desk)
         await files.catchUp()
@@ -43,7 +36,7 @@ struct PlanFilesTests {
 
         let objects = desk.objects
         let following = Task { await files.follow(objects) }
-        while try await desk.cluster() == nil { await Task.yield() }
+        try await waitUntil("the file is read") { try await desk.cluster() != nil }
         for replicas in [5, 1, 3] {
             try Self.save(spec("orders", "replicas: \(replicas)"), as: "orders", desk)
             await files.catchUp()

@@ -4,6 +4,7 @@ import EmbeddedStore
 import Operator
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 
 @testable import Console
@@ -36,7 +37,7 @@ struct RefusedSpecFilesTests {
         try await desk.write(spec("orders", "replicas: 13"))
         #expect(try await desk.events("EtcdCluster/orders").count == 2)
         // Good, and bad again as before: news again, which counts once a minute.
-        desk.clock.pass(.seconds(60))
+        desk.clock.advance(by: .seconds(60))
         try await desk.write(spec("orders", "replicas: 5"))
         #expect(try await desk.note()?.problem == nil)
         try await desk.write(spec("orders", "replicas: 13"))

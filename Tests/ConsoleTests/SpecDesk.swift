@@ -7,6 +7,7 @@ import Operator
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Console
@@ -19,7 +20,7 @@ final class SpecDesk {
     let objects: ObjectStore
     private(set) var files: SpecFiles
     let log = LogLines()
-    let clock = LaterClock()
+    let clock = TestClock()
 
     init(_ sources: [String] = ["/specs"]) async throws {
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
@@ -80,17 +81,6 @@ final class SpecDesk {
         try await self.objects.list(StoredEvent.self).items.map(\.event)
             .filter { $0.regarding == reference && $0.reason == reason }
     }
-}
-
-/// The machine's clock, and whatever time a test lets pass at once.
-final class LaterClock: WallClock {
-    private let clock = SystemClock()
-    private let passed = Mutex(Duration.zero)
-
-    func pass(_ time: Duration) { self.passed.withLock { $0 += time } }
-    func now() -> Timestamp { self.clock.now() + self.passed.withLock { $0 } }
-    func uptime() -> Duration { self.clock.uptime() + self.passed.withLock { $0 } }
-    func sleep(for duration: Duration) async throws { try await self.clock.sleep(for: duration) }
 }
 
 /// A cluster's document of four lines, its name in the third, its fields in the fourth.

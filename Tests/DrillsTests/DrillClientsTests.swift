@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Drills
@@ -57,21 +58,12 @@ import Testing
     @Test func aClusterThatDoesNotAnswerFailsTheReport() async throws {
         let etcd = ForgetfulEtcd()
         etcd.stopAnswering()
-        let clients = DrillClients(etcd, load: DrillLoad(), prefix: "drill", clock: ImpatientClock(), seed: 7)
+        let clients = DrillClients(etcd, load: DrillLoad(), prefix: "drill", clock: TestClock.skippingSleeps(), seed: 7)
         var report = Self.report(from: .seconds(1), to: .seconds(2), recovery: nil)
         try await clients.judge(&report, objectives: DrillObjectives(), endpoints: ["a"])
         #expect(report.steps[0].objectives.map(\.measured).dropFirst() == ["not recovered", "not known"])
         #expect(report.violations.count == 1)
     }
-}
-
-/// Whoever waits on it has waited.
-private final class ImpatientClock: WallClock {
-    private let time = Mutex(Duration.zero)
-
-    func now() -> Timestamp { Timestamp(seconds: 0) + self.uptime() }
-    func uptime() -> Duration { self.time.withLock { $0 } }
-    func sleep(for duration: Duration) async throws { self.time.withLock { $0 += duration } }
 }
 
 extension DrillClients {

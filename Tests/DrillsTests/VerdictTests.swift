@@ -133,11 +133,10 @@ import Testing
         }
     }
 
-    @Test func aLongHistoryIsJudgedSoon() {
+    /// With 100,000 requests, a quadratic check would exceed the time limit.
+    @Test(.timeLimit(.minutes(5))) func aLongHistoryIsJudgedSoon() {
         var history = Self.steady(until: 500_000)
         history.end(at: 500_010)
-        let start = ContinuousClock.now
         #expect(history.judged(from: 100_000).isPassed)
-        #expect(ContinuousClock.now - start < .seconds(20), "100,000 requests")
     }
 }

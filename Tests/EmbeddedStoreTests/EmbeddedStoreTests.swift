@@ -4,40 +4,8 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 import Testing
-
-/// A clock that stands still until told otherwise. Sleepers wake when it passes their time.
-final class ManualClock: WallClock {
-    private struct State {
-        var uptime = Duration.zero
-        var sleepers: [Int: (until: Duration, wake: CheckedContinuation<Void, any Error>)] = [:]
-        var next = 0
-    }
-
-    private let state = Mutex(State())
-
-    func now() -> Timestamp { Timestamp(seconds: 1_700_000_000) + self.uptime() }
-    func uptime() -> Duration { self.state.withLock { $0.uptime } }
-
-    func sleep(for duration: Duration) async throws {
-        try await withCheckedThrowingContinuation { continuation in
-            self.state.withLock { state in
-                state.sleepers[state.next] = (state.uptime + duration, continuation)
-                state.next += 1
-            }
-        }
-    }
-
-    func advance(by duration: Duration) {
-        let woken = self.state.withLock { state in
-            state.uptime += duration
-            let due = state.sleepers.filter { $0.value.until <= state.uptime }
-            for id in due.keys { state.sleepers[id] = nil }
-            return due.values.map(\.wake)
-        }
-        for wake in woken { wake.resume() }
-    }
-}
 
 func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
@@ -262,7 +230,7 @@ extension EmbeddedStore {
     }
 
     @Test func leasesExpireAndRestartWhole() async throws {
-        let (disk, clock) = (SimulatedDisk(seed: 1), ManualClock())
+        let (disk, clock) = (SimulatedDisk(seed: 1), TestClock())
         let store = try await openStore(disk, clock: clock)
         let lease = try await store.leaseGrant(LeaseGrantRequest(ttl: 10))
         #expect(lease.id > 0)

@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 /// What one watch was told, and a way to wait for more.
@@ -151,7 +152,7 @@ final class Events: Sendable {
     }
 
     @Test func progressIsTold() async throws {
-        let clock = ManualClock()
+        let clock = TestClock()
         let store = try await openStore(SimulatedDisk(seed: 1), { $0.progressInterval = .seconds(5) }, clock: clock)
         try await store.put("b", "1")
         let events = Events(store, WatchCreateRequest(key: bytes("a"), progressNotify: true))

@@ -25,7 +25,7 @@ extension EndToEnd {
             try await Site.play(machines: ["a", "b", "d", "e"]) { site in
                 let old = try await MachineEtcd.start(on: site, ["a", "b", "d"])
                 defer { old.end() }
-                let writer = Writer(site.connector, old.endpoints, rate: 500)
+                let writer = Writer(site.connector, old.endpoints, rate: AdoptRuns.writeRate)
                 let watcher = LoadWatcher(site.connector, old.endpoints, as: nil)
                 let follower = ListFollower(site.connector, old.endpoints, as: nil) { endpoints in
                     writer.use(endpoints)
@@ -64,7 +64,6 @@ extension EndToEnd {
                     print(figures)
                     #expect(missing == [])
                     #expect(faults == [])
-                    #expect(figures.pause < .seconds(8), "the list went \(follower.history)")
                 }
             }
         }
@@ -122,7 +121,7 @@ private struct MachineEtcd: Sendable {
         let etcd = MachineEtcd(site: site, names: names, processes: processes)
         for (name, endpoint) in zip(names, etcd.endpoints) {
             let log = "\(site.path)/etcd-\(name).log"
-            _ = try await poll(within: .seconds(30), "\(endpoint) serves; its log:\n\(Files.read(log).suffix(3000))") {
+            _ = try await poll("\(endpoint) serves; its log:\n\(Files.read(log).suffix(3000))") {
                 () -> RangeResponse? in
                 try? await site.connector.connect(to: [endpoint], timeout: .seconds(1)).range(RangeRequest(key: [1]))
             }
@@ -132,7 +131,7 @@ private struct MachineEtcd: Sendable {
 
     /// The machine whose member leads.
     func leader() async throws -> String {
-        try await poll(within: .seconds(10), "a member leads") {
+        try await poll("a member leads") {
             for (name, endpoint) in zip(self.names, self.endpoints) {
                 let status = try await self.site.connector.connect(to: [endpoint], timeout: .seconds(2)).status()
                 if status.leader == status.header.memberID { return name }

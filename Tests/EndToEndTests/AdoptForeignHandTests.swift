@@ -8,6 +8,8 @@ internal import Testing
 enum AdoptRuns {
     /// Whether all are: `scripts/adopt` sets `QUORATE_ADOPT` to `all`.
     static let areAll = unsafe getenv("QUORATE_ADOPT").map { unsafe String(cString: $0) } == "all"
+    /// Writes a second.
+    static let writeRate = Self.areAll ? 500 : Writer.rate
 }
 
 extension EndToEnd {
@@ -15,7 +17,8 @@ extension EndToEnd {
     struct AdoptForeignHandTests {
         @Test(
             "Each time a member is added by hand all is left as it is, and described, until that one is gone",
-            .timeLimit(.minutes(3)))
+            .timeLimit(.minutes(5)),
+            .enabled(if: AdoptRuns.areAll))
         func again() async throws {
             try await AdoptStage.play(HandmadeShape()) { stage, old, load in
                 let cluster = try await whilst([load.writer.run]) {
@@ -66,7 +69,7 @@ extension EndToEnd {
         ) async throws -> String {
             let controller = try #require(stage.controller.pid)
             // Where the newest member has yet to be started, only the controller can do that: then it gets another second.
-            let answer = try await poll(within: .seconds(60), every: .seconds(1), "etcd takes a member by hand") {
+            let answer = try await poll(every: .seconds(1), "etcd takes a member by hand") {
                 kill(controller, SIGSTOP)
                 defer { kill(controller, SIGCONT) }
                 return try? await poll(within: .seconds(8), every: .milliseconds(100), "etcd takes it") {

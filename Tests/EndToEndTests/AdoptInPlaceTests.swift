@@ -9,7 +9,7 @@ extension EndToEnd {
     struct AdoptInPlaceTests {
         @Test(
             "Its members keep their ids, addresses and data; released, they run on, and can be adopted again",
-            .timeLimit(.minutes(4)), arguments: [false, true])
+            .timeLimit(.minutes(5)), arguments: AdoptRuns.areAll ? [false, true] : [false])
         func thereAndBack(hasTLS: Bool) async throws {
             try await AdoptStage.play(HandmadeShape(hasTLS: hasTLS)) { stage, old, load in
                 let before = try await Self.members(of: old, at: old.endpoints)
@@ -43,7 +43,7 @@ extension EndToEnd {
         /// Each member was restarted, the leader last, and runs as the spec says.
         private static func awaitsAllOurs(_ stage: Stage) async throws -> EtcdCluster {
             _ = try await stage.awaitsAdopted(3)
-            return try await stage.awaits("each member runs as the spec says", within: .seconds(90)) { cluster in
+            return try await stage.awaits("each member runs as the spec says") { cluster in
                 cluster.isSettled(3) && cluster.condition("AllMembersUpdated")?.status == .true
             }
         }
@@ -72,7 +72,7 @@ extension EndToEnd {
             let shown = try await stage.quorate("release", "orders")
             #expect(shown.exitCode == 3, "\(shown.text)")
             #expect(try await stage.cluster()?.pids == cluster.pids, "nothing was changed after: \(shown.text)")
-            let done = try await stage.quorate("release", "orders", "--directory", "units", "--approve", timeout: .seconds(90))
+            let done = try await stage.quorate("release", "orders", "--directory", "units", "--approve")
             #expect(done.exitCode == 0, "\(done.text)")
             #expect(try await stage.cluster() == nil, "after: \(done.text)")
             let units = Files.list("\(stage.path)/units").filter { $0.hasSuffix(".service") }

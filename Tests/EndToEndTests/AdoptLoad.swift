@@ -76,7 +76,7 @@ final class LoadWatcher: Sendable {
     func faults(at endpoints: [String]) async throws -> [String] {
         let versions = try await self.versions(at: endpoints)
         _ =
-            try? await poll(within: .seconds(20), "all events came") {
+            try? await poll("all events came") {
                 self.state.withLock { state in versions.allSatisfy { state.events[$0.key, default: 0] >= $0.value } } ? () : nil
             } as Void
         let state = self.state.withLock(\.self)
@@ -140,7 +140,7 @@ final class ListFollower: Sendable {
             if let answer = try? await connection.memberList(MemberListRequest(linearizable: true)) {
                 self.note(answer.members)
             }
-            try? await Task.sleep(for: .milliseconds(15))
+            try? await Task.sleep(for: .milliseconds(AdoptRuns.areAll ? 15 : 60))
         }
     }
 
@@ -166,7 +166,7 @@ final class ListFollower: Sendable {
     }
 
     /// Waits until the list is as it should be.
-    func awaits(_ what: String, within limit: Duration = .seconds(60), until isSo: ([Member]) -> Bool) async throws {
+    func awaits(_ what: String, within limit: Duration = hangTimeout, until isSo: ([Member]) -> Bool) async throws {
         try await poll(within: limit, every: .milliseconds(5), "\(what); the list went \(self.history)") {
             isSo(self.members) ? () : nil
         }

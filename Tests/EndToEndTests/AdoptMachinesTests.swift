@@ -12,8 +12,8 @@ extension EndToEnd {
 
         /// Members on machines have TLS. Where the old ones have none, clients go on in clear text all the same.
         @Test(
-            "Each machine gets a new member beside the old one, which then leaves", .timeLimit(.minutes(4)),
-            arguments: ["https", "http"])
+            "Each machine gets a new member beside the old one, which then leaves", .timeLimit(.minutes(5)),
+            arguments: AdoptRuns.areAll ? ["https", "http"] : ["https"])
         func life(_ scheme: String) async throws {
             try await Site.play(machines: Self.names) { site in
                 let addresses = Self.names.map { site.machines.address(of: $0) }
@@ -23,13 +23,13 @@ extension EndToEnd {
                 defer { for process in etcd { process.killAndWait() } }
                 let endpoints = addresses.map { "\(scheme)://\($0):2379" }
                 for endpoint in endpoints {
-                    _ = try await poll(within: .seconds(30), "\(endpoint) serves; its log:\n\(Self.logs(site))") {
+                    _ = try await poll("\(endpoint) serves; its log:\n\(Self.logs(site))") {
                         () -> RangeResponse? in
                         let connection = site.connector.connect(to: [endpoint], timeout: .seconds(1), as: app)
                         return try? await connection.range(RangeRequest(key: [1]))
                     }
                 }
-                let writer = Writer(site.connector, endpoints, as: app, rate: 500)
+                let writer = Writer(site.connector, endpoints, as: app, rate: AdoptRuns.writeRate)
                 let watcher = LoadWatcher(site.connector, endpoints, as: app)
                 let follower = ListFollower(site.connector, endpoints, as: app) { endpoints in
                     writer.use(endpoints)
@@ -42,7 +42,7 @@ extension EndToEnd {
                     #expect(now.count == Self.names.count && Set(now).isDisjoint(with: endpoints), "clients are sent to \(now)")
                     #expect(try await writer.missing(at: now) == [])
                     #expect(try await watcher.faults(at: now) == [])
-                    #expect(writer.acknowledged > 500, "\(writer.failures) writes failed")
+                    #expect(writer.acknowledged > AdoptRuns.writeRate, "\(writer.failures) writes failed")
                 }
             }
         }

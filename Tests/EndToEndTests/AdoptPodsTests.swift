@@ -13,7 +13,7 @@ extension EndToEnd {
         private static let name = "etcd-0.etcd.default.svc"
         private static let secrets = ["etcd-client", "etcd-ca", "etcd-root"]
 
-        @Test("Its certificates and its password are in Secrets, which must permit it", .timeLimit(.minutes(3)))
+        @Test("Its certificates and its password are in Secrets, which must permit it", .timeLimit(.minutes(5)))
         func life() async throws {
             try await PodStage.play(others: ["o": Self.name]) { stage in
                 // A certificate for the name too.
@@ -40,7 +40,7 @@ extension EndToEnd {
                 let approval: Node = .mapping(["adopt": .mapping(["clusterID": .string(id)])])
                 stage.kubernetes.merge(
                     PodStage.clusters, "default", "orders", .mapping(["spec": .mapping(["bootstrap": approval])]))
-                let cluster = try await stage.awaits("the old member is replaced", within: .seconds(90)) { cluster in
+                let cluster = try await stage.awaits("the old member is replaced") { cluster in
                     cluster.isSettled(1) && cluster.status.adoption?.completedAt != nil
                 }
                 #expect(cluster.status.clusterID == id)
@@ -48,7 +48,7 @@ extension EndToEnd {
                 let member = try #require(cluster.status.members.first)
                 let answer = try await Self.etcdctl(stage, at: member.endpoint, "get", "greeting", isRoot: true)
                 #expect(answer.split(separator: "\n") == ["greeting", "hello"])
-                _ = try await poll(within: .seconds(10), "the old process ends") { etcd.status }
+                _ = try await poll("the old process ends") { etcd.status }
             }
         }
 
@@ -94,7 +94,7 @@ extension EndToEnd {
 
         /// Writes a key, and has etcd ask for users.
         private static func fill(_ stage: PodStage) async throws {
-            _ = try await poll(within: .seconds(30), "the old member serves") {
+            _ = try await poll("the old member serves") {
                 try? await Self.etcdctl(stage, "put", "greeting", "hello")
             }
             try await Self.etcdctl(stage, "user", "add", "root:hunter2")

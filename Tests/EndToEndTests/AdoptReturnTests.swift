@@ -11,7 +11,7 @@ extension EndToEnd {
     struct AdoptReturnTests {
         @Test(
             "Taken out of the spec before an old member left, it leaves the cluster as it was; put back, it is carried out",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func withdrawn() async throws {
             try await AdoptStage.play(HandmadeShape()) { stage, old, load in
                 let before = try await old.list()
@@ -38,7 +38,9 @@ extension EndToEnd {
             }
         }
 
-        @Test("A cluster that is deleted before an old member left leaves them as they were", .timeLimit(.minutes(3)))
+        @Test(
+            "A cluster that is deleted before an old member left leaves them as they were", .timeLimit(.minutes(5)),
+            .enabled(if: AdoptRuns.areAll))
         func deleted() async throws {
             try await AdoptStage.play(HandmadeShape()) { stage, old, load in
                 let before = try await old.list()
@@ -46,7 +48,7 @@ extension EndToEnd {
                     try await load.goesOn()
                     try await stage.adopt(old)
                     try await Self.pauseAtFirstMember(stage, load)
-                    let deleted = try await stage.quorate("delete", "ec", "orders", "--yes", timeout: .seconds(90))
+                    let deleted = try await stage.quorate("delete", "ec", "orders", "--yes")
                     #expect(deleted.exitCode == 0, "\(deleted.text)")
                     #expect(try await stage.cluster() == nil, "after: \(deleted.text)")
                     try await Self.expectUnchanged(old, before)

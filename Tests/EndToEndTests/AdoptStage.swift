@@ -69,13 +69,13 @@ extension Stage {
 
     /// Waits until the last old member is gone, and so many new ones are ready.
     func awaitsAdopted(_ replicas: Int) async throws -> EtcdCluster {
-        try await self.awaits("the cluster is adopted", within: .seconds(180)) { cluster in
+        try await self.awaits("the cluster is adopted", within: .seconds(180), every: Self.slowPoll) { cluster in
             cluster.isSettled(replicas) && cluster.status.adoption?.completedAt != nil
         }
     }
 }
 
-/// Clients of a cluster that is adopted: 500 writes a second, a watcher, and a follower of the member list that tells both of
+/// Clients of a cluster that is adopted: a writer, a watcher, and a follower of the member list that tells both of
 /// them where members are.
 struct AdoptLoad: Sendable {
     let writer: Writer
@@ -84,7 +84,7 @@ struct AdoptLoad: Sendable {
     private let shape: HandmadeShape
 
     init(_ old: HandmadeCluster, on stage: Stage) {
-        let writer = Writer(stage.connector, old.endpoints, as: old.app, rate: 500)
+        let writer = Writer(stage.connector, old.endpoints, as: old.app, rate: AdoptRuns.writeRate)
         let watcher = LoadWatcher(stage.connector, old.endpoints, as: old.app)
         (self.writer, self.watcher, self.shape) = (writer, watcher, old.shape)
         self.follower = ListFollower(stage.connector, old.endpoints, as: old.app) { endpoints in
@@ -93,10 +93,10 @@ struct AdoptLoad: Sendable {
         }
     }
 
-    /// Returns once 500 more writes were acknowledged.
+    /// Returns once a second's worth of writes was acknowledged.
     func goesOn() async throws {
-        let goal = self.writer.acknowledged + 500
-        try await poll(within: .seconds(30), "\(goal) writes are acknowledged; \(self.writer.failures) failed") {
+        let goal = self.writer.acknowledged + AdoptRuns.writeRate
+        try await poll("\(goal) writes are acknowledged; \(self.writer.failures) failed") {
             self.writer.acknowledged >= goal ? () : nil
         }
     }

@@ -106,12 +106,11 @@ struct HandmadeCluster: Sendable {
         for member in voters { try await cluster.waitUntilServing(member) }
         if let learner = cluster.learner {
             // For the first five seconds etcd takes a cluster for unhealthy, and no member more.
-            _ = try await poll(within: .seconds(30), every: .milliseconds(200), "etcd takes a learner") {
+            _ = try await poll(every: .milliseconds(200), "etcd takes a learner") {
                 try? await cluster.etcdctl("member", "add", learner.name, "--learner", "--peer-urls=\(learner.peerURL)")
             }
             try learner.start(among: names + ["\(learner.name)=\(learner.peerURL)"], isJoining: true)
-            try await poll(within: .seconds(30), "the learner has its name in the list; its log:\n\(learner.log.suffix(2000))")
-            {
+            try await poll("the learner has its name in the list; its log:\n\(learner.log.suffix(2000))") {
                 try await cluster.list().contains { $0.name == learner.name && $0.isLearner } ? () : nil
             }
         }
@@ -141,7 +140,7 @@ struct HandmadeCluster: Sendable {
     }
 
     private func waitUntilServing(_ member: HandmadeMember) async throws {
-        _ = try await poll(within: .seconds(30), "\(member.name) serves; its log:\n\(member.log.suffix(4000))") {
+        _ = try await poll("\(member.name) serves; its log:\n\(member.log.suffix(4000))") {
             () -> RangeResponse? in
             guard member.isRunning else { throw TestSupportError("\(member.name) ended; its log:\n\(member.log.suffix(4000))") }
             return try? await self.connect(to: [member.clientURL]).range(RangeRequest(key: [1]))

@@ -12,7 +12,7 @@ extension EndToEnd {
     @Suite("The archive of the log", .enabled(if: !EtcdVersion.enabled.isEmpty))
     struct ArchiveTests {
         @Test(
-            "Every write reaches it, whoever leads, and whether the controller runs or not", .timeLimit(.minutes(3)),
+            "Every write reaches it, whoever leads, and whether the controller runs or not", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd34, .native))
         func archive(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -44,7 +44,8 @@ extension EndToEnd {
 
         @Test(
             "What is written after a restore comes back from the next, though no data directory is left",
-            .timeLimit(.minutes(3)), arguments: StageEngine.among(.native))
+            .timeLimit(.minutes(5)),
+            .enabled(if: isLongRun), arguments: StageEngine.among(.native))
         func restoredTwice(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 var spec = stage.spec(replicas: 1)
@@ -52,9 +53,9 @@ extension EndToEnd {
                 try stage.write(spec)
                 let first = try await stage.awaitsSettled(1)
                 await Writer(stage.connector, first.endpoints).write(0..<50)
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0, "\(taken.text)")
-                let back = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                let back = try await stage.quorate("restore", "orders", "--approve")
                 #expect(back.exitCode == 0, "\(back.text)")
 
                 // The restored member writes at the place of the one before, which led.
@@ -69,7 +70,7 @@ extension EndToEnd {
                     try Files.remove(member.dataDirectory)
                 }
                 try await stage.awaits("quorum is lost") { $0.status.phase == .quorumLost }
-                let again = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                let again = try await stage.quorate("restore", "orders", "--approve")
                 #expect(again.exitCode == 0, "\(again.text)")
                 try await LifeTests.expectKeys(0..<70, stage, try await stage.awaitsSettled(1))
             }
@@ -77,7 +78,7 @@ extension EndToEnd {
 
         @Test(
             "A store is verified and rehearsed without a change, and a restore from it has the archived writes",
-            .timeLimit(.minutes(3)))
+            .timeLimit(.minutes(5)))
         func wholeStore() async throws {
             try await Stage.play(.native) { stage in
                 var spec = stage.spec(replicas: 1)
@@ -94,7 +95,7 @@ extension EndToEnd {
                 let verified = try await stage.quorate("verify", store)
                 #expect(
                     verified.exitCode == 0 && verified.text.contains("revision \(revision), written at"), "\(verified.text)")
-                let rehearsed = try await stage.quorate("rehearse", store, timeout: .seconds(90))
+                let rehearsed = try await stage.quorate("rehearse", store)
                 #expect(rehearsed.exitCode == 0, "\(rehearsed.text)")
                 for words in ["revision \(revision), written at", "it serves 30 keys", "Recovery time"] {
                     #expect(rehearsed.text.contains(words), "\(words): \(rehearsed.text)")
@@ -102,9 +103,9 @@ extension EndToEnd {
                 #expect(try RealDisk().list(store) == files)
 
                 let snapshot = try #require(cluster.status.backup.lastSnapshot?.uri)
-                let alone = try await stage.quorate("restore", "orders", "--from", snapshot, timeout: .seconds(60))
+                let alone = try await stage.quorate("restore", "orders", "--from", snapshot)
                 #expect(alone.text.contains("The WAL archive has later entries"), "\(alone.text)")
-                let done = try await stage.quorate("restore", "orders", "--from", store, "--approve", timeout: .seconds(90))
+                let done = try await stage.quorate("restore", "orders", "--from", store, "--approve")
                 #expect(done.text.contains("Restored up to revision \(revision), "), "\(done.text)")
                 try await LifeTests.expectKeys(0..<30, stage, try await stage.awaitsSettled(1))
             }
@@ -116,7 +117,7 @@ extension EndToEnd {
             func put(_ key: String) async throws -> Int64 {
                 try await connection.put(PutRequest(key: Array(key.utf8), value: Array("of \(key)".utf8))).header.revision
             }
-            let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+            let taken = try await stage.quorate("snapshot", "orders", "--wait")
             #expect(taken.exitCode == 0, "\(taken.text)")
             _ = try await put("precious")
             let last = try await put("before")
@@ -124,7 +125,7 @@ extension EndToEnd {
             let seen = try await put("after")
             try await Self.awaitsComplete(stage, cluster)
 
-            let asked = try await stage.quorate("restore", "orders", "--before-delete", "precious", timeout: .seconds(60))
+            let asked = try await stage.quorate("restore", "orders", "--before-delete", "precious")
             #expect(asked.exitCode == 3 && !asked.text.contains("error:"), "\(asked.text)")
             for words in [
                 "before the last deletion of precious", "precious was deleted last by revision \(last + 1)",
@@ -164,7 +165,7 @@ extension EndToEnd {
             let archives = Files.list(root)
             #expect(archives.count == 1, "one archive goes on: \(archives)")
             let archive = "\(root)/\(try #require(archives.first))"
-            let answer = try await stage.quorate("inspect", archive, "--entries", "--json", timeout: .seconds(60))
+            let answer = try await stage.quorate("inspect", archive, "--entries", "--json")
             #expect(answer.exitCode == 0, "\(answer.text.suffix(2000))")
             let missing = numbers.filter { !answer.text.contains("\"put \(Writer.key($0)) ") }
             #expect(missing.isEmpty, "\(missing.count) of \(numbers.count) puts are not archived: \(missing.prefix(10))")

@@ -7,7 +7,7 @@ extension EndToEnd {
     struct AuthTests {
         @Test(
             "A cluster with users grows, is backed up and shrinks as any other, and root's password follows its file",
-            .timeLimit(.minutes(3)), arguments: StageEngine.among(.etcd35, .native))
+            .timeLimit(.minutes(5)), arguments: StageEngine.among(.etcd35, .native))
         func users(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 let file = "\(stage.path)/root-password"
@@ -15,7 +15,7 @@ extension EndToEnd {
                     try Files.write("\(spec.text)  auth: {rootPasswordFile: \(file)}\n", to: "\(stage.path)/\(spec.path)")
                 }
                 func awaitsPassword(_ password: String, _ endpoints: [String]) async throws {
-                    try await poll(within: .seconds(30), "root has the password \(password)") {
+                    try await poll("root has the password \(password)") {
                         // Without authentication any password would do.
                         let isOpen = (try? await stage.etcdctl(endpoints, "get", "a")) != nil
                         let isRight = (try? await stage.etcdctl(endpoints, "--user=root:\(password)", "get", "a")) != nil
@@ -32,7 +32,7 @@ extension EndToEnd {
                 try write(spec)
                 let grown = try await stage.awaitsSettled(3)
                 #expect(grown.condition("AuthenticationRequired")?.status == .false)
-                let snapshot = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let snapshot = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(snapshot.exitCode == 0, "\(snapshot.text)")
 
                 try Files.write("two\n", to: file)

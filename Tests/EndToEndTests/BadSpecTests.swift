@@ -44,7 +44,7 @@ extension EndToEnd {
             Mistake(line: 18, text: "  replicas: 5", place: "replicas"),
         ]
 
-        @Test("Each mistake is told with its place, and the running cluster is left alone", .timeLimit(.minutes(3)))
+        @Test("Each mistake is told with its place, and the running cluster is left alone", .timeLimit(.minutes(5)))
         func mistakes() async throws {
             // The directory, not the file: it will be emptied too.
             try await Stage.play(.etcd35, specs: ["specs"]) { stage in
@@ -64,7 +64,7 @@ extension EndToEnd {
                         #expect(plan.exitCode == 0 && plan.text.contains(place), "\(mistake): \(plan.text)")
                         #expect(plan.text.contains("spec file is refused"), "\(mistake): \(plan.text)")
                     }
-                    try await poll(within: .seconds(10), "the controller tells of \(place)") {
+                    try await poll("the controller tells of \(place)") {
                         stage.controller.log.dropFirst(seen).contains(place) ? () : nil
                     }
                     try await Self.expectUntouched(cluster, stage)
@@ -82,11 +82,11 @@ extension EndToEnd {
         /// A spec that goes takes nothing with it; nor does a directory of specs that is empty, or gone.
         private static func expectNothingDeleted(_ cluster: EtcdCluster, _ stage: Stage) async throws {
             try Files.remove("\(stage.path)/\(Spec.path)")
-            try await poll(within: .seconds(10), "the controller notes that the file is gone") {
+            try await poll("the controller notes that the file is gone") {
                 stage.controller.log.contains("\(Spec.path) was deleted") ? () : nil
             }
             try Files.remove("\(stage.path)/specs")
-            try await poll(within: .seconds(10), "the controller notes that the directory is gone") {
+            try await poll("the controller notes that the directory is gone") {
                 stage.controller.log.contains("specs: no such file or directory") ? () : nil
             }
             let after = try #require(try await stage.cluster())

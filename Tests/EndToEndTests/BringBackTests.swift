@@ -36,7 +36,7 @@ extension EndToEnd {
         }
 
         @Test(
-            "Some keys are deleted and others written: those come back, and these stay", .timeLimit(.minutes(3)),
+            "Some keys are deleted and others written: those come back, and these stay", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native, .etcd35))
         func bringBack(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in

@@ -11,7 +11,7 @@ extension EndToEnd {
     struct BucketTests {
         @Test(
             "All is lost but a bucket, to which connections broke: every write is back that it was said to have",
-            .timeLimit(.minutes(4)), arguments: StageEngine.among(.native))
+            .timeLimit(.minutes(5)), arguments: StageEngine.among(.native))
         func restored(_ engine: StageEngine) async throws {
             let bucket = try await Bucket()
             try await Stage.play(engine) { stage in
@@ -21,21 +21,21 @@ extension EndToEnd {
                 let cluster = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, cluster.endpoints)
                 let (inSnapshot, end) = try await whilst([writer.run]) {
-                    try await poll(within: .seconds(10), "the load begins") { writer.acknowledged > 100 ? () : nil }
+                    try await poll("the load begins") { writer.acknowledged > Writer.rate / 2 ? () : nil }
                     bucket.proxy.cut("PUT", ".snapshot", times: 2)
-                    let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                    let taken = try await stage.quorate("snapshot", "orders", "--wait")
                     #expect(taken.exitCode == 0 && taken.text.contains("s3://"), "\(taken.text)")
                     #expect(bucket.proxy.left.isEmpty, "its upload broke off: \(bucket.proxy.left)")
                     let inSnapshot = writer.acknowledged
 
                     bucket.proxy.cut("PUT", "/archive/", times: 2)
-                    try await poll(within: .seconds(30), "uploads of the archive break off") {
+                    try await poll("uploads of the archive break off") {
                         bucket.proxy.left.isEmpty ? () : nil
                     }
                     let end = try await Self.awaitsArchive(stage, until: SystemClock().now())
                     // That is what can be restored on this machine. A bucket follows by some seconds.
                     let files = try bucket.files(of: "orders", on: stage)
-                    try await poll(within: .seconds(30), every: .milliseconds(200), "the bucket has it too") {
+                    try await poll(every: .milliseconds(200), "the bucket has it too") {
                         try Self.lastMark(in: files).flatMap { $0 > end ? () : nil }
                     }
                     try await Self.loseAll(stage)
@@ -52,7 +52,7 @@ extension EndToEnd {
         /// - Returns: Until when it is, as a person is told.
         private static func awaitsArchive(_ stage: Stage, until time: Timestamp) async throws -> Timestamp {
             var last = ""
-            return try await poll(within: .seconds(30), every: .milliseconds(200), "the archive reaches \(time): \(last)") {
+            return try await poll(every: .milliseconds(200), "the archive reaches \(time): \(last)") {
                 last = try await stage.quorate("backups", "orders", "-o", "json").text
                 let stretches = (try? Node.read(json: Array(last.utf8)))?["stretches"]?.sequence
                 let end = stretches?.last?["latest"]?.string.flatMap { Timestamp(rfc3339: $0) }
@@ -85,9 +85,9 @@ extension EndToEnd {
             try await stage.controller.startAndWait()
             try await stage.awaits("quorum is lost") { $0.status.phase == .quorumLost }
             for part in [".snapshot", "/archive/"] { bucket.proxy.cut("GET", part, times: 2) }
-            let asked = try await stage.quorate("restore", "orders", timeout: .seconds(60))
+            let asked = try await stage.quorate("restore", "orders")
             #expect(asked.exitCode == 3 && asked.text.contains("s3://"), "\(asked.text)")
-            let done = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+            let done = try await stage.quorate("restore", "orders", "--approve")
             #expect(done.exitCode == 0 && done.text.contains("/archive/"), "it says what came from where: \(done.text)")
             #expect(bucket.proxy.left.isEmpty, "reads broke off: \(bucket.proxy.left)")
 

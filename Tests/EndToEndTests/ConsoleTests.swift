@@ -6,7 +6,7 @@ internal import YAML
 extension EndToEnd {
     @Suite("The console", .enabled(if: EtcdVersion.v35.isEnabled))
     struct ConsoleTests {
-        @Test("Health, metrics, lists and watches", .timeLimit(.minutes(2)))
+        @Test("Health, metrics, lists and watches", .timeLimit(.minutes(5)))
         func console() async throws {
             try await Stage.play(.native, extra: ["--metrics-listen", "127.0.0.1:0"]) { stage in
                 #expect(await stage.get("/healthz")?.status == 200)
@@ -28,7 +28,7 @@ extension EndToEnd {
                 #"quorate_cluster_members{cluster="orders",namespace="default",state="Ready"} 1"#,
                 #"quorate_cluster_quorate{cluster="orders",namespace="default"} 1"#,
             ]
-            try await poll(within: .seconds(10), "the metrics tell of the cluster") {
+            try await poll("the metrics tell of the cluster") {
                 let lines = await stage.get("/metrics")?.text.split(separator: "\n").map(String.init) ?? []
                 return wanted.allSatisfy(lines.contains) ? () : nil
             }
@@ -36,7 +36,7 @@ extension EndToEnd {
 
         /// At the address that was chosen for them, as the log has it.
         private static func metricsAlone(_ stage: Stage) async throws {
-            let port = try await poll(within: .seconds(10), "the log has the address for metrics") {
+            let port = try await poll("the log has the address for metrics") {
                 let line = stage.controller.log.split(separator: "\n").first { $0.contains("serving metrics") }
                 return line?.split(separator: "127.0.0.1:").dropFirst().first.flatMap { Int($0.prefix(while: \.isNumber)) }
             }
@@ -72,10 +72,10 @@ extension EndToEnd {
                     "QUORATE_SERVER=\(stage.controller.url)", QuorateBinary.path, "get", "ec", "--watch",
                 ], output: output)
             defer { watch.killAndWait() }
-            try await poll(within: .seconds(10), "the table is shown") { Files.read(output).contains("Running") ? () : nil }
+            try await poll("the table is shown") { Files.read(output).contains("Running") ? () : nil }
             #expect(try await stage.quorate("pause", "orders").exitCode == 0)
             #expect(try await change)
-            try await poll(within: .seconds(10), "the change is shown: \(Files.read(output))") {
+            try await poll("the change is shown: \(Files.read(output))") {
                 Files.read(output).contains("Paused") ? () : nil
             }
             #expect(try await stage.quorate("resume", "orders").exitCode == 0)

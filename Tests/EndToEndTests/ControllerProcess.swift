@@ -39,7 +39,7 @@ final class ControllerProcess: Sendable {
     /// Starts it and waits until it answers.
     func startAndWait() async throws {
         try self.start()
-        try await poll(within: .seconds(30), "the controller answers; its log:\n\(self.log.suffix(4000))") {
+        try await poll("the controller answers; its log:\n\(self.log.suffix(4000))") {
             if self.hasEnded { throw TestSupportError("the controller ended; its log:\n\(self.log.suffix(4000))") }
             return Loopback.get("/readyz", port: self.port) == 200 ? () : nil
         }
@@ -73,7 +73,7 @@ enum Quorate {
     }
 
     static func run(
-        _ arguments: [String], in directory: String, server: String = "", timeout: Duration = .seconds(30)
+        _ arguments: [String], in directory: String, server: String = "", timeout: Duration = hangTimeout
     ) async throws -> Answer {
         let output = try await Command.run(
             "/usr/bin/env", Self.environment(directory) + ["QUORATE_SERVER=\(server)", QuorateBinary.path] + arguments,

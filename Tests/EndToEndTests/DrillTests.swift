@@ -20,7 +20,7 @@ extension EndToEnd {
 
         @Test(
             "A copy loses its leader and its quorum, and no write; the cluster itself sees nothing of it",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func onACopy() async throws {
             try await Stage.play(.native) { stage in
                 try stage.write(stage.spec())

@@ -8,7 +8,7 @@ extension EndToEnd {
     struct EngineTests {
         @Test(
             "From etcd to native members and back under load: no write is lost, and all members are alike",
-            .timeLimit(.minutes(3)))
+            .timeLimit(.minutes(5)))
         func thereAndBack() async throws {
             try await Stage.play(.etcd35) { stage in
                 try stage.write(stage.spec())
@@ -29,7 +29,7 @@ extension EndToEnd {
 
         @Test(
             "Native members go on to another release of etcd and back under load: no write is lost, and all members are alike",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func releases() async throws {
             try await Stage.play(.native) { stage in
                 try stage.write(stage.spec())

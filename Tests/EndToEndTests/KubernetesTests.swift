@@ -12,14 +12,14 @@ extension EndToEnd {
     /// `quorate run --kubernetes` beside a Kubernetes in memory, whose pods are processes in network namespaces.
     @Suite("Kubernetes", .enabled(if: Machines.arePossible))
     struct KubernetesTests {
-        @Test("No pod that ends, and no controller that is killed, costs a write", .timeLimit(.minutes(3)))
+        @Test("No pod that ends, and no controller that is killed, costs a write", .timeLimit(.minutes(5)))
         func life() async throws {
             try await PodStage.play { stage in
                 stage.create(replicas: 3)
                 let cluster = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, stage.endpoints(of: cluster))
                 try await whilst([writer.run, { await stage.guide(writer) }]) {
-                    try await poll(within: .seconds(10), "the load begins") { writer.acknowledged > 100 ? () : nil }
+                    try await poll("the load begins") { writer.acknowledged > Writer.rate / 2 ? () : nil }
 
                     stage.scale(to: 5)
                     _ = try await stage.awaits("a member is being added") { cluster in
@@ -47,7 +47,7 @@ extension EndToEnd {
                 #expect(last.status.clusterID == cluster.status.clusterID)
                 #expect(try await writer.missing(at: stage.endpoints(of: last)) == [])
                 let members = Set(last.status.members.map(\.name))
-                try await poll(within: .seconds(20), "the members' pods are ready") {
+                try await poll("the members' pods are ready") {
                     Set(stage.pods.filter(\.isReady).map(\.name)).isSuperset(of: members) ? () : nil
                 }
             }
@@ -153,7 +153,7 @@ struct PodStage: Sendable {
     }
 
     func awaits(
-        _ what: String, within limit: Duration = .seconds(60), until isSo: (EtcdCluster) -> Bool
+        _ what: String, within limit: Duration = hangTimeout, until isSo: (EtcdCluster) -> Bool
     ) async throws -> EtcdCluster {
         var last = ""
         do {
@@ -219,6 +219,6 @@ struct PodStage: Sendable {
 
     func awaitsWrites(_ writer: Writer) async throws {
         let before = writer.acknowledged
-        try await poll(within: .seconds(20), "writes go on") { writer.acknowledged > before + 100 ? () : nil }
+        try await poll("writes go on") { writer.acknowledged > before + Writer.rate / 2 ? () : nil }
     }
 }

@@ -9,7 +9,7 @@ extension EndToEnd {
     @Suite("Created, scaled, lost and brought back")
     struct LifeTests {
         /// One life of a cluster, on each engine.
-        @Test("Created, snapshot, scaled, restored", .timeLimit(.minutes(4)), arguments: StageEngine.among(.etcd34, .native))
+        @Test("Created, snapshot, scaled, restored", .timeLimit(.minutes(5)), arguments: StageEngine.among(.etcd34, .native))
         func life(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 var spec = stage.spec()
@@ -25,7 +25,7 @@ extension EndToEnd {
 
                 let writer = Writer(stage.connector, cluster.endpoints)
                 await writer.write(0..<500)
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0, "\(taken.text)")
                 let second = try await stage.awaits("the second snapshot is the last") {
                     $0.status.backup.lastSnapshot.map { $0.uri != first.status.backup.lastSnapshot?.uri } ?? false
@@ -103,13 +103,13 @@ extension EndToEnd {
             }
             #expect(lost.condition("Available")?.status == .false)
             let last = try #require(lost.status.backup.lastSnapshot)
-            let asked = try await stage.quorate("restore", "orders", timeout: .seconds(60))
+            let asked = try await stage.quorate("restore", "orders")
             #expect(asked.exitCode == 3, "\(asked.text)")
             #expect(asked.text.contains("will be lost, including revisions \(last.revision + 1) to "), "\(asked.text)")
             #expect(asked.text.contains("--approve"))
             #expect(try await stage.cluster()?.status.phase == .quorumLost, "nothing is done before it is approved")
 
-            let done = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+            let done = try await stage.quorate("restore", "orders", "--approve")
             #expect(done.exitCode == 0, "\(done.text)")
             #expect(done.text.contains("revisions \(last.revision + 1) to "), "the report names what is lost: \(done.text)")
             let restored = try await stage.awaitsSettled(before.spec.replicas)

@@ -7,8 +7,8 @@ internal import TestSupport
 
 /// Writes keys at a steady rate and remembers which were acknowledged.
 final class Writer: Sendable {
-    /// Keys a second, over all lanes, where nothing else is asked for.
-    static let rate = 200
+    /// Keys a second, over all lanes, by default. In a debug build the client needs a quarter of a core for every hundred.
+    static let rate = isLongRun ? 200 : 30
     private static let lanes = 4
     static let prefix = "load/"
 
@@ -35,6 +35,12 @@ final class Writer: Sendable {
 
     var acknowledged: Int { self.state.withLock { $0.acknowledged.count } }
     var failures: Int { self.state.withLock { $0.failures } }
+
+    /// Waits until more writes are acknowledged than were under way.
+    func waitForProgress(_ situation: String) async throws {
+        let goal = self.acknowledged + 10 * Self.lanes
+        try await waitUntil("writes are acknowledged \(situation)") { self.acknowledged >= goal }
+    }
 
     /// Measures from here on how long writes were not answered.
     func beginSpell() { self.state.withLock { ($0.longest, $0.lastAt) = (.zero, .now) } }
@@ -146,9 +152,6 @@ final class Sampler: Sendable {
     }
     private struct State {
         var last: Sample?
-        var count = 0
-        /// Samples that came soon enough after the one before to tell two changes apart.
-        var close = 0
         var changes = 0
         var complaints: [String] = []
     }
@@ -166,7 +169,6 @@ final class Sampler: Sendable {
 
     var complaints: [String] { self.state.withLock { $0.complaints } }
     var changes: Int { self.state.withLock { $0.changes } }
-    var closeShare: Double { self.state.withLock { Double($0.close) / Double(max(1, $0.count)) } }
 
     /// Looks until the task is cancelled.
     func run(_ endpoints: [String]) async {
@@ -182,7 +184,7 @@ final class Sampler: Sendable {
             } else if let cluster = try? await self.stage.cluster() {
                 endpoints = cluster.endpoints.isEmpty ? endpoints : cluster.endpoints
             }
-            try? await Task.sleep(for: .milliseconds(15))
+            try? await Task.sleep(for: .milliseconds(40))
         }
     }
 
@@ -190,14 +192,12 @@ final class Sampler: Sendable {
         let learners = Set(members.filter(\.isLearner).map(\.id))
         let sample = Sample(time: .now, voters: Set(members.map(\.id)).subtracting(learners), learners: learners)
         self.state.withLock { state in
-            state.count += 1
             if learners.count > 1 { state.complaints.append("\(learners.count) learners at once") }
             if let last = state.last {
                 let changed = last.voters.symmetricDifference(sample.voters)
-                if changed.count > 0 { state.changes += 1 }
-                if sample.time - last.time <= Self.closeness {
-                    state.close += 1
-                    if changed.count > 1 { state.complaints.append("\(changed.count) voters changed at once") }
+                state.changes += changed.count
+                if changed.count > 1, sample.time - last.time <= Self.closeness {
+                    state.complaints.append("\(changed.count) voters changed at once")
                 }
             }
             state.last = sample

@@ -7,7 +7,7 @@ extension EndToEnd {
     @Suite("Members lost", .enabled(if: EtcdVersion.v35.isEnabled))
     struct LossTests {
         @Test(
-            "A member killed comes back; one without its data is replaced under a new id", .timeLimit(.minutes(3)),
+            "A member killed comes back; one without its data is replaced under a new id", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native))
         func members(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -52,7 +52,7 @@ extension EndToEnd {
         }
 
         @Test(
-            "Two of three lost with their disks: the third's log has what no snapshot has", .timeLimit(.minutes(3)),
+            "Two of three lost with their disks: the third's log has what no snapshot has", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35, .native))
         func survivor(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -60,15 +60,15 @@ extension EndToEnd {
                 let cluster = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, cluster.endpoints)
                 await writer.write(0..<300)
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0, "\(taken.text)")
                 await writer.write(300..<800)
                 let before = try await stage.awaits("the snapshot is told of") { $0.status.backup.lastSnapshot != nil }
 
                 let survivor = try await Self.leaveOne(stage, before)
-                let asked = try await stage.quorate("restore", "orders", timeout: .seconds(60))
+                let asked = try await stage.quorate("restore", "orders")
                 #expect(asked.exitCode == 3 && asked.text.contains("surviving members' logs"), "\(asked.text)")
-                let done = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                let done = try await stage.quorate("restore", "orders", "--approve")
                 #expect(done.exitCode == 0, "\(done.text)")
                 let sources = done.text.split(separator: "\n").filter { $0.hasPrefix("From ") }
                 #expect(
@@ -86,16 +86,17 @@ extension EndToEnd {
 
         @Test(
             "Two of three lost with their disks, and there never was a snapshot: the third has everything",
-            .timeLimit(.minutes(3)), arguments: StageEngine.among(.native))
+            .timeLimit(.minutes(5)),
+            .enabled(if: isLongRun), arguments: StageEngine.among(.native))
         func survivorAlone(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 try stage.write(stage.spec())
                 let before = try await stage.awaitsSettled(3)
                 await Writer(stage.connector, before.endpoints).write(0..<300)
                 let survivor = try await Self.leaveOne(stage, before)
-                let asked = try await stage.quorate("restore", "orders", timeout: .seconds(60))
+                let asked = try await stage.quorate("restore", "orders")
                 #expect(asked.exitCode == 3 && asked.text.contains("/\(survivor.name)/data"), "\(asked.text)")
-                let done = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                let done = try await stage.quorate("restore", "orders", "--approve")
                 #expect(done.exitCode == 0, "\(done.text)")
                 let restored = try await stage.awaitsSettled(3)
                 #expect(restored.status.clusterID != before.status.clusterID)
@@ -118,14 +119,14 @@ extension EndToEnd {
         }
 
         @Test(
-            "All lost, and the controller killed at each step of the restore", .timeLimit(.minutes(3)),
+            "All lost, and the controller killed at each step of the restore", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35))
         func everything(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 try stage.write(stage.spec())
                 let cluster = try await stage.awaitsSettled(3)
                 await Writer(stage.connector, cluster.endpoints).write(0..<300)
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0, "\(taken.text)")
                 let before = try await stage.awaits("the snapshot is told of") { $0.status.backup.lastSnapshot != nil }
 
@@ -136,10 +137,10 @@ extension EndToEnd {
                     try Files.remove(member.dataDirectory)
                 }
                 try await stage.awaits("quorum is lost") { $0.status.phase == .quorumLost }
-                let asked = try await stage.quorate("restore", "orders", timeout: .seconds(60))
+                let asked = try await stage.quorate("restore", "orders")
                 #expect(asked.exitCode == 3, "\(asked.text)")
                 // The command follows the controller it asked; it is killed, so the object is what counts.
-                async let approval = stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                async let approval = stage.quorate("restore", "orders", "--approve")
                 for step in ["MoveAside", "Restore", "Start"] {
                     #expect(try await ScaleTests.killController(stage, at: step, of: .restore, to: 3), "\(step)")
                 }
@@ -149,7 +150,7 @@ extension EndToEnd {
                 #expect(restored.status.clusterID != before.status.clusterID)
                 try await LifeTests.expectAgreement(stage, restored)
                 try await LifeTests.expectKeys(0..<300, stage, restored)
-                let report = try await poll(within: .seconds(20), "the restore is reported") {
+                let report = try await poll("the restore is reported") {
                     let answer = try await stage.quorate("get", "er", "-o", "json")
                     return answer.text.contains(#""phase":"Succeeded""#) || answer.text.contains(#""phase": "Succeeded""#)
                         ? answer.text : nil

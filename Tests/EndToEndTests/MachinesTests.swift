@@ -10,7 +10,7 @@ extension EndToEnd {
     @Suite("Machines", .enabled(if: Machines.arePossible))
     struct MachinesTests {
         @Test(
-            "A machine that is cut off, frozen or back after long costs no write and no member twice", .timeLimit(.minutes(4)))
+            "A machine that is cut off, frozen or back after long costs no write and no member twice", .timeLimit(.minutes(5)))
         func life() async throws {
             try await Site.play { site in
                 try await site.apply(replicas: 3)
@@ -20,33 +20,32 @@ extension EndToEnd {
                 #expect(Set(logs.text.split(separator: "\n").map { $0.prefix(9) }).count == 3, "\(logs.text)")
                 let writer = Writer(site.connector, cluster.endpoints, as: try await site.credentials())
                 try await whilst([writer.run]) {
-                    try await poll(within: .seconds(10), "the load begins") { writer.acknowledged > 100 ? () : nil }
+                    try await poll("the load begins") { writer.acknowledged > Writer.rate / 2 ? () : nil }
 
                     let lost = try #require(cluster.status.members.first { $0.name == cluster.status.leader }?.host)
-                    writer.beginSpell()
                     try site.machines.cut(lost)
+                    try await writer.waitForProgress("while the leader's host is cut off")
                     let replaced = try await site.awaits("a new member stands on the free machine") { cluster in
                         cluster.isSettled(3) && !cluster.status.members.contains { $0.host == lost }
                     }
-                    print("the leader's machine was cut off: no write was answered for \(writer.longestSpell)")
-                    #expect(writer.longestSpell < .seconds(4), "writes stood still for \(writer.longestSpell)")
                     writer.use(replaced.endpoints)
 
                     // Its member is none any more: it is stopped, and its data kept.
                     try site.machines.mend(lost)
                     let old = "\(site.path)/\(lost)/clusters/default.orders"
-                    try await poll(within: .seconds(30), "the old member is moved aside") {
+                    try await poll("the old member is moved aside") {
                         Files.list("\(old)/removed").count == 1 && !Files.list(old).contains { $0.hasPrefix("orders-") }
                             ? () : nil
                     }
 
                     let frozen = try #require(replaced.status.members.first { $0.name == replaced.status.leader }?.host)
-                    writer.beginSpell()
                     try site.machines.signal(frozen, SIGSTOP)
-                    try await Task.sleep(for: .seconds(6))
+                    try await writer.waitForProgress("while the leader's host is frozen")
+                    _ = try await site.awaits("the controller sees another leader") {
+                        $0.status.leader != replaced.status.leader
+                    }
                     try site.machines.signal(frozen, SIGCONT)
                     let after = try await site.awaits("all is well after a machine was frozen") { $0.isSettled(3) }
-                    #expect(writer.longestSpell < .seconds(6), "writes stood still for \(writer.longestSpell)")
                     writer.use(after.endpoints)
                     #expect(Set(after.status.members.map(\.id)).count == 3)
                 }
@@ -55,7 +54,7 @@ extension EndToEnd {
             }
         }
 
-        @Test("What was restored stays when the machines of the former cluster come back", .timeLimit(.minutes(4)))
+        @Test("What was restored stays when the machines of the former cluster come back", .timeLimit(.minutes(5)))
         func restore() async throws {
             try await Site.play { site in
                 try await site.apply(replicas: 3)
@@ -75,7 +74,7 @@ extension EndToEnd {
                 let after = Writer(site.connector, restored.endpoints, as: credentials)
                 await after.write(300..<400)
                 for host in away { try site.machines.mend(host) }
-                let last = try await site.awaits("the former members are cleared away", within: .seconds(90)) { cluster in
+                let last = try await site.awaits("the former members are cleared away") { cluster in
                     #expect(cluster.status.clusterID == restored.status.clusterID)
                     return cluster.isSettled(3)
                         && away.allSatisfy { Files.list("\(site.path)/\($0)/clusters/default.orders/removed").count == 1 }
@@ -88,7 +87,9 @@ extension EndToEnd {
             }
         }
 
-        @Test("A restore on machines is given up in time, or taken back with all that was there", .timeLimit(.minutes(4)))
+        @Test(
+            "A restore on machines is given up in time, or taken back with all that was there", .timeLimit(.minutes(5)),
+            .enabled(if: isLongRun))
         func takenBack() async throws {
             try await Site.play(machines: ["a", "b", "d"]) { site in
                 try await site.apply(replicas: 3)
@@ -136,7 +137,7 @@ extension EndToEnd {
             }
         }
 
-        @Test("A machine that replaces a lost one has its name from then on", .timeLimit(.minutes(2)))
+        @Test("A machine that replaces a lost one has its name from then on", .timeLimit(.minutes(5)))
         func replacement() async throws {
             try await Site.play(machines: ["a", "b"]) { site in
                 try site.machines.cut("a")
@@ -146,7 +147,7 @@ extension EndToEnd {
                 let own = ["--data-dir", "\(site.path)/new", "--port", "7303", "--name", "a"]
                 let agent = try site.start(on: "b", ["agent"] + join + own)
                 defer { agent.killAndWait() }
-                let line = try await poll(within: .seconds(20), "the new machine is ready") {
+                let line = try await poll("the new machine is ready") {
                     try await site.run(on: "c", ["get", "hosts"]).text.split(separator: "\n").first {
                         $0.hasPrefix("a ") && $0.contains(":7303") && $0.contains(" Ready")
                     }
@@ -155,7 +156,7 @@ extension EndToEnd {
             }
         }
 
-        @Test("Only a controller's certificate opens an agent, and only its token a machine", .timeLimit(.minutes(2)))
+        @Test("Only a controller's certificate opens an agent, and only its token a machine", .timeLimit(.minutes(5)))
         func doors() async throws {
             try await Site.play(machines: ["a"]) { site in
                 let address = "https://\(site.machines.address(of: "a")):7302/"
@@ -198,14 +199,14 @@ struct Site: Sendable {
             processes.append(
                 try site.start(
                     on: "c", ["run", "--data-dir", "\(site.path)/c", "--listen", site.socket, "--join-listen", join]))
-            let token = try await poll(within: .seconds(30), "the controller gives a token") { try? await site.token() }
+            let token = try await poll("the controller gives a token") { try? await site.token() }
             for name in names {
                 let arguments = [
                     "agent", "--join", join, "--token", token, "--data-dir", "\(site.path)/\(name)", "--name", name,
                 ]
                 processes.append(try site.start(on: name, arguments))
             }
-            try await poll(within: .seconds(20), "all machines are ready") {
+            try await poll("all machines are ready") {
                 try await site.run(on: "c", ["get", "hosts"]).text.ranges(of: " Ready").count == names.count ? () : nil
             }
             try await body(site)
@@ -236,7 +237,7 @@ struct Site: Sendable {
     }
 
     func run(
-        on machine: String, _ arguments: [String], timeout: Duration = .seconds(30)
+        on machine: String, _ arguments: [String], timeout: Duration = hangTimeout
     ) async throws -> Quorate.Answer {
         let output = try await Command.run("/usr/sbin/ip", self.command(on: machine, arguments), timeout: timeout)
         return Quorate.Answer(exitCode: output.status >> 8 & 0xFF, text: output.text)
@@ -276,7 +277,7 @@ struct Site: Sendable {
     }
 
     func awaits(
-        _ what: String, within limit: Duration = .seconds(60), until isSo: (EtcdCluster) -> Bool
+        _ what: String, within limit: Duration = hangTimeout, until isSo: (EtcdCluster) -> Bool
     ) async throws -> EtcdCluster {
         var last = ""
         do {

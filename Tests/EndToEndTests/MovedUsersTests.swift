@@ -12,7 +12,7 @@ extension EndToEnd {
     struct MovedUsersTests {
         @Test(
             "From etcd to native members and back: at every moment each client reads what it may, and nothing else",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func thereAndBack() async throws {
             try await Stage.play(.etcd35) { stage in
                 var spec = stage.spec()
@@ -45,7 +45,7 @@ extension EndToEnd {
                 let output = try await Command.run(stage.tools.etcdctl, all)
                 guard output.status == 0 else { throw TestSupportError("etcdctl \(arguments): \(output.text)") }
             }
-            try await poll(within: .seconds(30), "users are on") {
+            try await poll("users are on") {
                 (try? await asRoot(["user", "get", "root"])) != nil ? () : nil
             }
             for name in ["one", "two"] {
@@ -60,7 +60,7 @@ extension EndToEnd {
         /// Every reader has learnt from each member, as it runs now, whether it may read.
         private static func expectAnswers(_ readers: [Reader], on engine: StageEngine) async throws {
             for reader in readers { reader.beginRound() }
-            try await poll(within: .seconds(30), "all readers are answered by every member of \(engine)") {
+            try await poll("all readers are answered by every member of \(engine)") {
                 readers.allSatisfy(\.isAnsweredByAll) ? () : nil
             }
         }

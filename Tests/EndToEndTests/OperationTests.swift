@@ -11,7 +11,7 @@ extension EndToEnd {
     @Suite("Everyday operations", .enabled(if: EtcdVersion.v35.isEnabled))
     struct OperationTests {
         @Test(
-            "Snapshots by hand and their retention, restart, pause and plan, delete and return", .timeLimit(.minutes(3)),
+            "Snapshots by hand and their retention, restart, pause and plan, delete and return", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native))
         func everyday(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -37,7 +37,7 @@ extension EndToEnd {
                 let id = try #require(UInt64(member.id, radix: 16))
                 _ = try await connection.alarm(AlarmRequest(action: .activate, memberID: id, alarm: .noSpace))
             }
-            try await poll(within: .seconds(30), "no alarm is left") {
+            try await poll("no alarm is left") {
                 try await connection.alarm(AlarmRequest()).alarms.isEmpty ? () : nil
             }
             _ = try await connection.put(PutRequest(key: Array("full".utf8)))
@@ -46,13 +46,13 @@ extension EndToEnd {
 
         private static func snapshots(_ stage: Stage) async throws {
             for _ in 1...3 {
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0 && taken.text.contains("SHA-256"), "\(taken.text)")
                 // Names are made of the time, by the second.
                 try await Task.sleep(for: .seconds(1))
             }
             let backups = "\(stage.path)/backups/orders"
-            try await poll(within: .seconds(20), "two snapshots are kept: \(Files.list(backups))") {
+            try await poll("two snapshots are kept: \(Files.list(backups))") {
                 Files.list(backups).count { $0.hasSuffix(".snapshot") } == 2 ? () : nil
             }
             let last = try #require(try await stage.cluster()?.status.backup.lastSnapshot)
@@ -62,7 +62,7 @@ extension EndToEnd {
         /// Members are started anew on order, and the cluster stays what it is.
         private static func restart(_ stage: Stage) async throws {
             let before = try #require(try await stage.cluster())
-            let ordered = try await stage.quorate("restart", "orders", "--yes", timeout: .seconds(90))
+            let ordered = try await stage.quorate("restart", "orders", "--yes")
             #expect(ordered.exitCode == 0 && ordered.text.contains("will be restarted"), "\(ordered.text)")
             let after = try await stage.awaitsSettled(3)
             #expect(after.status.clusterID == before.status.clusterID)
@@ -130,7 +130,7 @@ extension EndToEnd {
             }
             var last = try await revision()
             var since = ContinuousClock.now
-            try await poll(within: .seconds(45), every: .milliseconds(500), "fifteen seconds without a write to the store") {
+            try await poll(every: .milliseconds(500), "fifteen seconds without a write to the store") {
                 let now = try await revision()
                 if now != last { (last, since) = (now, .now) }
                 return ContinuousClock.now - since > .seconds(15) ? () : nil

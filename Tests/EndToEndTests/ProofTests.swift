@@ -19,7 +19,7 @@ extension EndToEnd {
         /// have theirs in the same minute.
         @Test(
             "A bit that flipped in a directory or a bucket is found; older snapshots stay, and a new one is taken and proven",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func flippedBit() async throws {
             let engines = StageEngine.among(.etcd34, .native)
             let bucket = SeaweedFS.isEnabled ? try await Bucket() : nil
@@ -46,11 +46,11 @@ extension EndToEnd {
         private static func play(_ each: Case, _ stage: Stage) async throws {
             let name = each.spec.name
             try stage.write(each.spec)
-            let cluster = try await stage.awaitsSettled(1, of: name, within: .seconds(90))
+            let cluster = try await stage.awaitsSettled(1, of: name)
             await Writer(stage.connector, cluster.endpoints).write(0..<300)
             var taken: [SnapshotArtifact] = []
             while taken.count < 2 {
-                let answer = try await stage.quorate("snapshot", name, "--wait", timeout: .seconds(60))
+                let answer = try await stage.quorate("snapshot", name, "--wait")
                 #expect(answer.exitCode == 0, "\(answer.text)")
                 let told = try await stage.awaits("the snapshot is told of", of: name) {
                     $0.status.backup.lastSnapshot.map { $0.uri != taken.last?.uri } ?? false
@@ -72,7 +72,7 @@ extension EndToEnd {
             proven.proofs = "* * * * *"
             var (isAsked, troubles) = (false, Set<String>())
             var end: EtcdCluster?
-            let isOver = try await stage.follows(Stage.clusters, within: .seconds(120)) { change in
+            let isOver = try await stage.follows(Stage.clusters) { change in
                 // What there is comes first: from here on no change is missed.
                 if !isAsked { try stage.write(proven) }
                 isAsked = true

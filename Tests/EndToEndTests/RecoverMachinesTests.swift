@@ -9,13 +9,13 @@ extension EndToEnd {
     struct RecoverMachinesTests {
         @Test(
             "A machine's record and the key file are enough for the next one; the former one comes back and is refused",
-            .timeLimit(.minutes(4)))
+            .timeLimit(.minutes(5)))
         func record() async throws {
             try await Site.play(machines: ["a", "b", "d"]) { site in
                 try await site.apply(replicas: 3)
                 let before = try await site.awaitsSettled(3)
                 let record = "\(site.path)/a/clusters/default.orders/cluster.json"
-                try await poll(within: .seconds(30), "\(record) names all members: \(Files.read(record))") {
+                try await poll("\(record) names all members: \(Files.read(record))") {
                     before.memberNames.values.allSatisfy(Files.read(record).contains) ? () : nil
                 }
                 let writer = Writer(site.connector, before.endpoints, as: try await site.credentials())
@@ -55,7 +55,7 @@ extension EndToEnd {
             let former = try site.start(on: "c", ["run", "--data-dir", "\(site.path)/former", "--listen", socket])
             defer { former.killAndWait() }
             var told = ""
-            try await poll(within: .seconds(30), every: .milliseconds(300), "the former controller is refused: \(told)") {
+            try await poll(every: .milliseconds(300), "the former controller is refused: \(told)") {
                 told = try await site.run(on: "c", ["describe", "ec", "orders", "--server", socket]).text
                 return told.contains("another controller") ? () : nil
             }

@@ -14,7 +14,7 @@ extension EndToEnd {
 
         @Test(
             "A new controller takes running members over; the former one comes back and changes nothing",
-            .timeLimit(.minutes(4)), arguments: StageEngine.among(.native))
+            .timeLimit(.minutes(5)), arguments: StageEngine.among(.native))
         func members(_ engine: StageEngine) async throws {
             try await Stage.play(engine, extra: Self.keys, starts: false) { stage in
                 try Files.makeDirectory("\(stage.path)/keys")
@@ -25,7 +25,7 @@ extension EndToEnd {
                 let before = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, before.endpoints, as: try await Self.credentials(stage))
                 let record = "\(stage.path)/data/orders/cluster.json"
-                try await poll(within: .seconds(30), "\(record) names all members: \(Files.read(record))") {
+                try await poll("\(record) names all members: \(Files.read(record))") {
                     before.memberNames.values.allSatisfy(Files.read(record).contains) ? () : nil
                 }
                 let refused = try await Quorate.run(
@@ -62,7 +62,7 @@ extension EndToEnd {
             try await former.startAndWait()
             let path = "\(Stage.clusters)/orders"
             var told = ""
-            try await poll(within: .seconds(30), "the former controller says that another took over; it says: \(told)") {
+            try await poll("the former controller says that another took over; it says: \(told)") {
                 told = await stage.get(path, from: former)?.text ?? "nothing"
                 return told.contains("another controller took") ? () : nil
             }
@@ -72,7 +72,7 @@ extension EndToEnd {
         }
 
         @Test(
-            "With the members gone too, the backup store brings the cluster back", .timeLimit(.minutes(4)),
+            "With the members gone too, the backup store brings the cluster back", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native, .etcd35))
         func machine(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -80,23 +80,23 @@ extension EndToEnd {
                 let before = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, before.endpoints)
                 await writer.write(0..<300)
-                let taken = try await stage.quorate("snapshot", "orders", "--wait", timeout: .seconds(60))
+                let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0, "\(taken.text)")
                 try await poll(
-                    within: .seconds(30), "backups/orders has a record: \(Files.list("\(stage.path)/backups/orders"))"
+                    "backups/orders has a record: \(Files.list("\(stage.path)/backups/orders"))"
                 ) {
                     Files.list("\(stage.path)/backups/orders").contains(".cluster.json") ? () : nil
                 }
 
                 stage.controller.kill()
                 for pid in before.pids.values { kill(pid, SIGKILL) }
-                try await poll(within: .seconds(10), "the members end") {
+                try await poll("the members end") {
                     before.pids.values.contains(where: Processes.isAlive) ? nil : ()
                 }
                 for name in ["controller", "data"] { try Files.remove("\(stage.path)/\(name)") }
                 try await stage.takesOver("second", ["--store", "backups/orders"]) { stage in
                     try await stage.awaits("it is told that the data is lost") { $0.condition("Quorate")?.status == .false }
-                    let restored = try await stage.quorate("restore", "orders", "--approve", timeout: .seconds(90))
+                    let restored = try await stage.quorate("restore", "orders", "--approve")
                     #expect(restored.exitCode == 0, "\(restored.text)")
                     let after = try await stage.awaitsSettled(3)
                     #expect(after.metadata.uid == before.metadata.uid)
@@ -106,7 +106,7 @@ extension EndToEnd {
         }
 
         @Test(
-            "TLS and users: the store and the spec file are enough, also after an ordinary start", .timeLimit(.minutes(1)))
+            "TLS and users: the store and the spec file are enough, also after an ordinary start", .timeLimit(.minutes(5)))
         func ordinaryStart() async throws {
             try await Stage.play(.native) { stage in
                 var spec = stage.spec(replicas: 1)
@@ -114,7 +114,7 @@ extension EndToEnd {
                 try Files.write("lost", to: "\(stage.path)/password")
                 try stage.write(spec)
                 let before = try await stage.awaitsSettled(1)
-                try await poll(within: .seconds(20), "authentication is enabled") {
+                try await poll("authentication is enabled") {
                     stage.controller.log.contains("AuthenticationEnabled") ? () : nil
                 }
                 let writer = Writer(stage.connector, before.endpoints, as: try await Self.root("lost", stage))
@@ -122,11 +122,11 @@ extension EndToEnd {
                 let taken = try await stage.quorate("snapshot", "orders", "--wait")
                 #expect(taken.exitCode == 0 && writer.acknowledged == 20, "\(taken.text)")
                 let path = "\(stage.path)/backups/orders/.cluster.json"
-                try await poll(within: .seconds(20), "the store has a record") { Files.exists(path) ? () : nil }
+                try await poll("the store has a record") { Files.exists(path) ? () : nil }
 
                 stage.controller.kill()
                 for pid in before.pids.values { kill(pid, SIGKILL) }
-                try await poll(within: .seconds(10), "the member exits") {
+                try await poll("the member exits") {
                     before.pids.values.contains(where: Processes.isAlive) ? nil : ()
                 }
                 for name in ["controller", "data", "orders-client"] { try Files.remove("\(stage.path)/\(name)") }

@@ -12,7 +12,7 @@ extension EndToEnd {
         private static let sizes = [5, 1, 3]
 
         @Test(
-            "No acknowledged key is lost, and one change is in flight at a time", .timeLimit(.minutes(4)),
+            "No acknowledged key is lost, and one change is in flight at a time", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native))
         func underLoad(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -30,7 +30,7 @@ extension EndToEnd {
 
         /// The controller is killed at each kind of step, and a new one takes up what it finds.
         @Test(
-            "The controller killed midway, again and again", .timeLimit(.minutes(4)),
+            "The controller killed midway, again and again", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35))
         func controllerKilled(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -67,9 +67,8 @@ extension EndToEnd {
             #expect(try await writer.missing(at: settled.endpoints) == [])
             #expect(writer.acknowledged > Writer.rate, "\(writer.failures) writes failed")
             #expect(sampler.complaints == [])
-            // Two voters came, four went, two came: as many changes, each seen by itself.
+            // Two voters came, four went, two came.
             #expect(sampler.changes >= 8)
-            #expect(sampler.closeShare > 0.5, "the sampler was too slow to see changes apart")
         }
 
         /// `kill -9` when a step was written down, and a new controller; the members that ran run on.

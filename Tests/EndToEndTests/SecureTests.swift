@@ -10,7 +10,7 @@ extension EndToEnd {
     @Suite("TLS")
     struct SecureTests {
         @Test(
-            "A cluster changes to TLS, and to another authority, and no client's write fails", .timeLimit(.minutes(3)),
+            "A cluster changes to TLS, and to another authority, and no client's write fails", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native, .etcd35))
         func life(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
@@ -19,14 +19,15 @@ extension EndToEnd {
                 let clear = try await stage.awaitsSettled(3)
                 let client = RenewingClient(stage, clear.endpoints)
                 try await whilst([client.write]) {
+                    // Renewal is due in the last third of a lifetime, and waits for a member's restart, which may take 5 s.
                     // Members first speak both, so that clients can change over at any time.
-                    spec.tls = "{allowClearText: true, certificateLifetime: 12s, authorityLifetime: 10m}"
+                    spec.tls = "{allowClearText: true, certificateLifetime: 24s, authorityLifetime: 10m}"
                     try stage.write(spec)
                     let both = try await Self.awaitsTLS(stage)
                     try await client.renew()
                     client.use(both.endpoints)
                     await client.advances()
-                    spec.tls = "{certificateLifetime: 12s, authorityLifetime: 10m}"
+                    spec.tls = "{certificateLifetime: 24s, authorityLifetime: 10m}"
                     try stage.write(spec)
                     let secure = try await stage.awaits("the spec is read") { cluster in
                         cluster.spec.tls?.allowClearText == false && cluster.isSettled(3)
@@ -36,7 +37,7 @@ extension EndToEnd {
 
                     let asked = try await stage.quorate("certificates", "rotate", "orders")
                     #expect(asked.exitCode == 0, "\(asked.text)")
-                    try await stage.awaits("another authority has taken over", within: .seconds(90)) { cluster in
+                    try await stage.awaits("another authority has taken over") { cluster in
                         let authorities = cluster.status.tls?.authorities ?? []
                         return authorities.count == 1 && authorities[0].id != first.id && cluster.isSettled(3)
                     }
@@ -71,7 +72,7 @@ extension EndToEnd {
             #expect(try await etcdctl(endpoints, [own[0]]) != 0)
             for endpoint in endpoints {
                 // Members change over one after the other.
-                try await poll(within: .seconds(30), "clear text is refused") {
+                try await poll("clear text is refused") {
                     try await etcdctl([endpoint.replacing("https", with: "http")], []) != 0 ? () : nil
                 }
             }
@@ -134,7 +135,7 @@ private final class RenewingClient: Sendable {
                     if state.repeated.last?.hasPrefix(write) != true { state.repeated.append("\(write)\(error)") }
                 }
             }
-            try? await Task.sleep(for: .milliseconds(10))
+            try? await Task.sleep(for: .milliseconds(30))
         }
     }
 

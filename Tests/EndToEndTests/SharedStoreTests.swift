@@ -10,8 +10,8 @@ extension EndToEnd {
     @Suite("Controllers that share a store", .enabled(if: EtcdVersion.v35.isEnabled))
     struct SharedStoreTests {
         @Test(
-            "The acting one is killed mid-scale, the other finishes, and never two act", .timeLimit(.minutes(3)),
-            arguments: [StageEngine.etcd35, .native])
+            "The acting one is killed mid-scale, the other finishes, and never two act", .timeLimit(.minutes(5)),
+            arguments: StageEngine.among(.etcd35, .native))
         func takeover(_ kind: StageEngine) async throws {
             let store = try await EtcdProcess.start(
                 try EtcdBinary.find(.v35), program: kind == .native ? EtcdProcess.quorate : nil)
@@ -51,7 +51,7 @@ extension EndToEnd {
                 try stage.write(stage.spec(replicas: 5))
                 #expect(try await stage.comes(to: "AddLearner", of: .scaleUp, before: 5))
                 stage.controller.kill()
-                let finished = try await poll(within: .seconds(60), every: .milliseconds(100), "the other finishes") {
+                let finished = try await poll(every: .milliseconds(100), "the other finishes") {
                     guard let answer = await stage.get("\(Stage.clusters)/orders", from: other) else {
                         return nil as EtcdCluster?
                     }
@@ -81,7 +81,7 @@ extension EndToEnd {
             let head = try await connection.range(RangeRequest(key: Array(ObjectKey.election.utf8))).header.revision
             let history = History()
             try await whilst([{ await history.read(connection, upTo: head) }]) {
-                try await poll(within: .seconds(10), "the history is read") { history.isComplete ? () : nil }
+                try await poll("the history is read") { history.isComplete ? () : nil }
             }
             var holder: [UInt8]?
             var holders: [[UInt8]] = []

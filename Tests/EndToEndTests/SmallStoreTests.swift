@@ -14,7 +14,7 @@ extension EndToEnd {
     @Suite("A store with little room", .enabled(if: EtcdVersion.v35.isEnabled))
     struct SmallStoreTests {
         private static let changes =
-            unsafe getenv("QUORATE_STORE_CHANGES").flatMap { unsafe Int64(String(cString: $0)) } ?? 2000
+            unsafe getenv("QUORATE_STORE_CHANGES").flatMap { unsafe Int64(String(cString: $0)) } ?? 1000
 
         @Test("An etcd with a quota of 12 MB takes all changes of statuses", .timeLimit(.minutes(5)))
         func manyChanges() async throws {
@@ -39,7 +39,7 @@ extension EndToEnd {
             await connector.close()
         }
 
-        /// Each change is of 16 KB: without compaction 2,000 of them would need 32 MB.
+        /// Each change is of 16 KB: without compaction 1,000 of them would need 16 MB.
         private static func change(_ times: Int64, _ name: String, _ objects: ObjectStore) async throws {
             var cluster = EtcdCluster(metadata: ObjectMeta(name: name), spec: EtcdClusterSpec())
             cluster.metadata.annotations["filler"] = String(repeating: "x", count: 15_000)

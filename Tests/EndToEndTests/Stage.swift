@@ -67,7 +67,7 @@ struct Stage: Sendable {
 
     // MARK: Commands
 
-    func quorate(_ arguments: String..., timeout: Duration = .seconds(30)) async throws -> Quorate.Answer {
+    func quorate(_ arguments: String..., timeout: Duration = hangTimeout) async throws -> Quorate.Answer {
         try await Quorate.run(arguments, in: self.path, server: self.controller.url, timeout: timeout)
     }
 
@@ -103,14 +103,18 @@ struct Stage: Sendable {
         return try EtcdCluster(json: Array(answer.text.utf8))
     }
 
+    /// How often to ask for a state that lasts. Asking costs the controller as much as reconciling does.
+    static let slowPoll = Duration.milliseconds(200)
+
     /// Waits until the cluster is as a test wants it.
     @discardableResult
     func awaits(
-        _ what: String, of name: String = "orders", within limit: Duration = .seconds(60), until isSo: (EtcdCluster) -> Bool
+        _ what: String, of name: String = "orders", within limit: Duration = hangTimeout,
+        every interval: Duration = .milliseconds(50), until isSo: (EtcdCluster) -> Bool
     ) async throws -> EtcdCluster {
         var last: EtcdCluster?
         do {
-            return try await poll(within: limit, every: .milliseconds(50), what) {
+            return try await poll(within: limit, every: interval, what) {
                 last = try await self.cluster(name)
                 return last.flatMap { isSo($0) ? $0 : nil }
             }
@@ -123,9 +127,11 @@ struct Stage: Sendable {
     /// Waits until the cluster has so many members, all of them ready, and nothing is under way.
     @discardableResult
     func awaitsSettled(
-        _ replicas: Int, of name: String = "orders", within limit: Duration = .seconds(60)
+        _ replicas: Int, of name: String = "orders", within limit: Duration = hangTimeout
     ) async throws -> EtcdCluster {
-        try await self.awaits("\(replicas) members are ready", of: name, within: limit) { $0.isSettled(replicas) }
+        try await self.awaits("\(replicas) members are ready", of: name, within: limit, every: Self.slowPoll) {
+            $0.isSettled(replicas)
+        }
     }
 
     /// Follows a list's changes until one satisfies; false when the stream ends, or the time is over, before.

@@ -12,9 +12,11 @@ enum StageEngine: String, Sendable, CaseIterable, CustomStringConvertible {
     var version: EtcdVersion { self == .etcd34 ? .v34 : .v35 }
     var description: String { self.rawValue }
 
-    /// The engines of those named that tests are to run on; all that there are where `QUORATE_E2E_ENGINES` is `all`.
-    static func among(_ usual: StageEngine...) -> [StageEngine] {
+    /// The engines that a test runs on: the first of those named, or all of them in a long run. Where `QUORATE_E2E_ENGINES`
+    /// is `all`, every engine.
+    static func among(_ named: StageEngine...) -> [StageEngine] {
         let isAll = unsafe getenv("QUORATE_E2E_ENGINES").map { unsafe String(cString: $0) } == "all"
+        let usual = isLongRun ? named : Array(named.prefix(1))
         return (isAll ? Self.allCases : usual).filter(\.version.isEnabled)
     }
 }

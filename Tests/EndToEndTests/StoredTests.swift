@@ -7,7 +7,7 @@ extension EndToEnd {
     /// What earlier versions stored, as it lay on the disk when everything was killed. `Stored/README.md` says what each has.
     @Suite("Stored by earlier versions", .enabled(if: Machines.arePossible))
     struct StoredTests {
-        @Test("A controller goes on with all that was stored", .timeLimit(.minutes(3)), arguments: StoredStage.samples)
+        @Test("A controller goes on with all that was stored", .timeLimit(.minutes(5)), arguments: StoredStage.samples)
         func opens(_ sample: String) async throws {
             let stage = try await StoredStage(sample)
             defer { stage.end() }
@@ -56,7 +56,7 @@ extension EndToEnd {
             let get = [
                 stage.tools.etcdctl, "--endpoints=\(endpoints)", "--user=root:second", "get", "u/1", "--print-value-only",
             ]
-            try await poll(within: .seconds(20), every: .milliseconds(200), "root has its new password") {
+            try await poll(every: .milliseconds(200), "root has its new password") {
                 try? await stage.output(get) == "kept\n" ? () : nil
             }
         }
@@ -123,7 +123,7 @@ private final class StoredStage: Sendable {
             self.machines.command(on: "s") + shell + ["\(Self.directory)/\(sample).tar.gz", QuorateBinary.path],
             output: "\(self.outside.path)/log")
         do {
-            try await poll(within: .seconds(30), "the controller answers") {
+            try await poll("the controller answers") {
                 if self.controller.status != nil { throw TestSupportError("the controller ended") }
                 return try await self.quorate("get", "ec").exitCode == 0 ? () : nil
             }
@@ -164,7 +164,7 @@ private final class StoredStage: Sendable {
 
     func awaitsSettled(_ name: String, _ replicas: Int) async throws -> EtcdCluster {
         var last = ""
-        return try await poll(within: .seconds(60), every: .milliseconds(100), "\(name) is settled: \(last)") {
+        return try await poll(every: .milliseconds(100), "\(name) is settled: \(last)") {
             last = try await self.quorate("get", "ec", name, "-o", "json").text
             guard let cluster = try? EtcdCluster(json: Array(last.utf8)) else { return nil }
             return cluster.isSettled(replicas) ? cluster : nil

@@ -8,7 +8,7 @@ extension EndToEnd {
     struct UserTests {
         @Test(
             "A controller that is refused says so and keeps members running; by certificate it is root",
-            .timeLimit(.minutes(3)),
+            .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35, .native))
         func users(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in

@@ -3,9 +3,9 @@ import EtcdWire
 import TestSupport
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(2)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite(.serialized, .timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct CallTests {
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func keysAndValues(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, connection in
             let first = try await connection.put(PutRequest(key: [UInt8]("a/1"), value: [UInt8]("one")))
@@ -42,7 +42,7 @@ struct CallTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func transactions(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             let key = [UInt8]("k")
@@ -76,7 +76,7 @@ struct CallTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func leases(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             let lease = try await connection.leaseGrant(LeaseGrantRequest(ttl: 100, id: 7))
@@ -99,7 +99,7 @@ struct CallTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func maintenance(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             _ = try await connection.put(PutRequest(key: [1], value: [2]))
@@ -126,7 +126,7 @@ struct CallTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func largeMessages(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             let value = [UInt8](repeating: 7, count: 1 << 20)

@@ -4,9 +4,9 @@ import EtcdWire
 import TestSupport
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(2)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite(.serialized, .timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct ClusterTests {
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func growsMovesItsLeaderAndShrinks(version: EtcdVersion) async throws {
         let binary = try EtcdBinary.find(version)
         let members = try await EtcdProcess.startCluster(binary, size: 3)
@@ -35,12 +35,12 @@ struct ClusterTests {
         }
         try learner.start()
         let fourth = connector.connect(to: [learner.clientURL], timeout: .seconds(10))
-        #expect(try await poll(within: .seconds(20), "the learner serves") { try? await fourth.status() }.isLearner)
+        #expect(try await poll("the learner serves") { try? await fourth.status() }.isLearner)
         // A learner turns changes away before it does anything: another member may have them.
         let viaLearner = connector.connect(to: [learner.clientURL, urls[0]], timeout: .seconds(10))
         #expect(try await viaLearner.put(PutRequest(key: [1])).header.revision == 2)
         // Only the leader knows how far the learner has come, and the others ask it.
-        _ = try await poll(within: .seconds(20), "the learner is promoted") {
+        _ = try await poll("the learner is promoted") {
             try? await cluster.memberPromote(MemberPromoteRequest(id: id))
         }
         await expectError(.failedPrecondition, "etcdserver: can only promote a learner member") {
@@ -58,7 +58,7 @@ struct ClusterTests {
         }
         let leader = connector.connect(to: [leaderURL], timeout: .seconds(10))
         _ = try await leader.moveLeader(MoveLeaderRequest(targetID: id))
-        try await poll(within: .seconds(10), "m4 leads") { try await fourth.status().leader == id ? () : nil }
+        try await poll("m4 leads") { try await fourth.status().leader == id ? () : nil }
 
         // Shrink.
         let first = try #require(listed.first { $0.name == "m1" })
@@ -71,7 +71,7 @@ struct ClusterTests {
         await connector.close()
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aMemberWithoutALeaderEndsItsWatches(version: EtcdVersion) async throws {
         let members = try await EtcdProcess.startCluster(EtcdBinary.find(version), size: 3)
         let connector = GRPCConnector()
@@ -92,7 +92,7 @@ struct ClusterTests {
 
     /// etcd refuses a change of members while it does not count enough of them as started; that passes.
     private static func retrying<Value: Sendable>(_ change: () async throws -> Value) async throws -> Value {
-        try await poll(within: .seconds(20), every: .milliseconds(100), "the change is allowed") {
+        try await poll(every: .milliseconds(100), "the change is allowed") {
             do {
                 return try await change()
             } catch let error as EtcdError where error.message.hasPrefix("etcdserver: unhealthy cluster") {

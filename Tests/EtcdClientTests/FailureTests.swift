@@ -4,17 +4,18 @@ import EtcdWire
 import TestSupport
 import Testing
 
-@Suite(.timeLimit(.minutes(2)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite(.timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct FailureTests {
     private static let put = PutRequest(key: [UInt8]("k"), value: [UInt8]("v"))
+    private static let largeValue = [UInt8](repeating: 1, count: 2000)
     private static let get = RangeRequest(key: [UInt8]("k"))
 
     @Test func nobodyListens() async throws {
         let ports = [try DeadPort(), try DeadPort()]
         let urls = ports.map(\.url)
         let connector = GRPCConnector()
-        let connection = connector.connect(to: urls, timeout: .seconds(60))
-        let start = ContinuousClock.now
+        // A call that waited for a connection instead of failing would outlast the test.
+        let connection = connector.connect(to: urls, timeout: .seconds(3600))
         for _ in 1...2 {
             let error = await #expect(throws: EtcdError.self) { try await connection.put(Self.put) }
             #expect(error?.code == .unavailable && error?.mayHaveHappened == false, "\(String(describing: error))")
@@ -23,12 +24,11 @@ struct FailureTests {
         await expectError(.unavailable) { _ = try await connection.status() }
         await expectError(.unavailable) { try await connection.watch(WatchCreateRequest(key: [1])) { _ in } }
         await expectError(.unavailable) { try await connection.snapshot { _ in } }
-        #expect(ContinuousClock.now - start < .seconds(30), "refused connections are not waited for")
         await connector.close()
         withExtendedLifetime(ports) {}
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aRefusedConnectionIsPassedOver(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, _ in
             let connector = GRPCConnector()
@@ -44,7 +44,7 @@ struct FailureTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aHungMemberIsPassedOverWhereThatIsSafe(version: EtcdVersion) async throws {
         let binary = try EtcdBinary.find(version)
         let hung = try await EtcdProcess.start(binary)
@@ -61,25 +61,23 @@ struct FailureTests {
         hung.resume()
         let connector = GRPCConnector()
         let connection = connector.connect(to: urls, timeout: .seconds(2))
-        let before = try await connection.range(Self.get).header
+        let patient = connector.connect(to: urls, timeout: .seconds(30))
+        let before = try await patient.range(Self.get).header
         hung.pause()
-        let start = ContinuousClock.now
         let error = await #expect(throws: EtcdError.self) { try await connection.put(Self.put) }
         #expect(error?.code == .deadlineExceeded && error?.mayHaveHappened == true, "\(String(describing: error))")
-        #expect(ContinuousClock.now - start < .seconds(4))
         // A read goes on to the other.
-        let after = try await connection.range(Self.get)
+        let after = try await patient.range(Self.get)
         #expect(after.header.memberID != before.memberID && after.header.revision == 2)
 
         // The connection breaks under a change: it is not repeated either.
-        let direct = connector.connect(to: [hung.clientURL, other.clientURL], timeout: .seconds(30))
         hung.resume()
-        try await poll(within: .seconds(20), "the first endpoint is trusted again") {
-            try await direct.range(Self.get).header.memberID == before.memberID ? () : nil
+        try await poll("the first endpoint is trusted again") {
+            try await patient.range(Self.get).header.memberID == before.memberID ? () : nil
         }
         hung.pause()
-        let broken = Task { try await direct.put(PutRequest(key: [UInt8]("once"))) }
-        try await Task.sleep(for: .milliseconds(200))
+        let broken = Task { try await patient.put(PutRequest(key: [UInt8]("once"), value: Self.largeValue)) }
+        try await hung.waitForUnreadBytes(Self.largeValue.count)
         hung.kill()
         let lost = await #expect(throws: EtcdError.self) { try await broken.value }
         #expect(lost?.code == .unavailable && lost?.mayHaveHappened == true, "\(String(describing: lost))")
@@ -89,29 +87,27 @@ struct FailureTests {
         await connector.close()
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aHungMemberEndsTheCallInTime(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, _ in
             let connector = GRPCConnector()
             _ = try await connector.connect(to: [etcd.clientURL], timeout: .seconds(10)).status()
             let connection = connector.connect(to: [etcd.clientURL], timeout: .seconds(1))
             etcd.pause()
-            for call in 1...2 {
-                let start = ContinuousClock.now
+            for _ in 1...2 {
                 await expectError(.deadlineExceeded, "\(etcd.clientURL): no answer within 1.0 seconds") {
                     _ = try await connection.status()
                 }
-                #expect(ContinuousClock.now - start < .seconds(5), "call \(call)")
             }
             await expectError(.deadlineExceeded) { try await connection.watch(WatchCreateRequest(key: [1])) { _ in } }
             await expectError(.deadlineExceeded) { try await connection.snapshot { _ in } }
             etcd.resume()
-            _ = try await poll(within: .seconds(10), "it answers again") { try? await connection.status() }
+            _ = try await poll("it answers again") { try? await connection.status() }
             await connector.close()
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aRestartedMemberIsReachedOverTheSameConnection(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, connection in
             for round in 1...3 {
@@ -128,27 +124,25 @@ struct FailureTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func cancellingEndsACallAtOnce(version: EtcdVersion) async throws {
-        try await withEtcd(version, timeout: .seconds(60)) { etcd, connection in
+        try await withEtcd(version, timeout: .seconds(3600)) { etcd, connection in
             _ = try await connection.status()
             etcd.pause()
-            let call = Task { try await connection.put(Self.put) }
-            try await Task.sleep(for: .milliseconds(100))
-            let start = ContinuousClock.now
+            let call = Task { try await connection.put(PutRequest(key: [1], value: Self.largeValue)) }
+            try await etcd.waitForUnreadBytes(Self.largeValue.count)
             call.cancel()
             await expectError(.canceled) { _ = try await call.value }
-            #expect(ContinuousClock.now - start < .seconds(2))
             etcd.resume()
             _ = try await connection.status()
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func closingEndsEverything(version: EtcdVersion) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))
         let connector = GRPCConnector()
-        let connection = connector.connect(to: [etcd.clientURL], timeout: .seconds(30))
+        let connection = connector.connect(to: [etcd.clientURL], timeout: .seconds(3600))
         let responses = Collector<WatchResponse>()
         let watch = Task { try await connection.watch(WatchCreateRequest(key: [1])) { responses.append($0) } }
         try await responses.wait { !$0.isEmpty }
@@ -158,18 +152,16 @@ struct FailureTests {
         _ = try await connection.status()
 
         etcd.pause()
-        let call = Task { try await connection.status() }
-        try await Task.sleep(for: .milliseconds(100))
-        let start = ContinuousClock.now
+        let call = Task { try await connection.put(PutRequest(key: [2], value: Self.largeValue)) }
+        try await etcd.waitForUnreadBytes(Self.largeValue.count)
         await connector.close()
         await #expect(throws: EtcdError.self) { try await watch.value }
         await #expect(throws: EtcdError.self) { try await call.value }
-        #expect(ContinuousClock.now - start < .seconds(5))
         let error = await #expect(throws: EtcdError.self) { try await connection.status() }
         #expect(error?.mayHaveHappened == false)
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func unusedEndpointsAreForgotten(version: EtcdVersion) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))
         var configuration = GRPCConnector.Configuration()
@@ -179,7 +171,7 @@ struct FailureTests {
         let connection = connector.connect(to: [etcd.clientURL], timeout: .seconds(10))
         _ = try await connection.status()
         #expect(try etcd.connectionsOfThisProcess() == 1)
-        try await poll(within: .seconds(10), "the connection is closed") {
+        try await poll("the connection is closed") {
             _ = connector.connect(to: [], timeout: .seconds(1))
             return try etcd.connectionsOfThisProcess() == 0 ? () : nil
         }

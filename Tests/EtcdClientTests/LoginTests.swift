@@ -4,7 +4,7 @@ import EtcdWire
 import TestSupport
 import Testing
 
-@Suite("Users", .timeLimit(.minutes(2)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite("Users", .timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct LoginTests {
     private static let put = PutRequest(key: [UInt8]("k"), value: [UInt8]("v"))
     private static let get = RangeRequest(key: [UInt8]("k"))
@@ -15,7 +15,7 @@ struct LoginTests {
     }
 
     @Test(
-        "One connection goes on while authentication is enabled; a token ends with its password", arguments: EtcdVersion.enabled
+        "One connection goes on while authentication is enabled; a token ends with its password", arguments: EtcdVersion.matrix
     )
     func goesOn(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, stranger in
@@ -48,7 +48,7 @@ struct LoginTests {
         }
     }
 
-    @Test("A watch logs in too, also where authentication was enabled after the first call", arguments: EtcdVersion.enabled)
+    @Test("A watch logs in too, also where authentication was enabled after the first call", arguments: EtcdVersion.matrix)
     func watches(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, stranger in
             let connector = GRPCConnector()
@@ -70,7 +70,7 @@ struct LoginTests {
         }
     }
 
-    @Test("The token of a cluster that another one replaced is given up", arguments: EtcdVersion.enabled)
+    @Test("The token of a cluster that another one replaced is given up", arguments: EtcdVersion.matrix)
     func replaced(version: EtcdVersion) async throws {
         let enabling = [
             UserChange.addUser("root", password: "one"), .addRole("root"), .grantRole("root", to: "root"),
@@ -97,7 +97,7 @@ struct LoginTests {
         }
     }
 
-    @Test("A wrong password is shown seldom, however many ask", arguments: EtcdVersion.enabled)
+    @Test("A wrong password is shown seldom, however many ask", arguments: EtcdVersion.matrix)
     func wrongPassword(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, stranger in
             for change in [
@@ -106,7 +106,6 @@ struct LoginTests {
             ] { try await stranger.changeUsers(change) }
             let connector = GRPCConnector()
             let wrong = connector.connect(to: [etcd.clientURL], timeout: .seconds(10), as: Self.credentials("wrong"))
-            let start = ContinuousClock.now
             await withTaskGroup(of: Void.self) { group in
                 for _ in 0..<1_000 {
                     group.addTask {
@@ -116,8 +115,13 @@ struct LoginTests {
                     }
                 }
             }
-            // Each check of a password takes etcd 50 ms or more.
-            #expect(ContinuousClock.now - start < .seconds(20))
+            // Each check of a password costs etcd 50 ms or more.
+            let metrics = try await onOwnThread { try Loopback.exchange("GET", "/metrics", body: "", port: etcd.clientPort) }
+            let started = metrics.body.split(separator: "\n").first {
+                $0.hasPrefix("grpc_server_started_total{grpc_method=\"Authenticate\"")
+            }
+            let logins = try #require(started?.split(separator: " ").last.flatMap { Int($0) })
+            #expect((1...100).contains(logins))
             await connector.close()
         }
     }

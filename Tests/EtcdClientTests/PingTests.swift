@@ -191,7 +191,7 @@ struct PingTests {
         #expect(try channel.readInbound(as: ByteBuffer.self) == ByteBuffer(bytes: [0, 0]))
     }
 
-    @Test("Many quick calls over one connection", arguments: EtcdVersion.enabled)
+    @Test("Many quick calls over one connection", arguments: EtcdVersion.matrix)
     func quickCalls(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, connection in
             for number in 1...(version == .v35 ? 1_000 : 300) {

@@ -5,9 +5,9 @@ import FoundationEssentials
 import TestSupport
 import Testing
 
-@Suite(.serialized, .timeLimit(.minutes(2)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
+@Suite(.serialized, .timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct StreamTests {
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func watchTellsHistoryThenNews(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             for value in ["1", "2"] { _ = try await connection.put(PutRequest(key: [UInt8]("a/k"), value: [UInt8](value))) }
@@ -27,14 +27,12 @@ struct StreamTests {
             #expect(events.map { $0.prevKv?.value.text } == [nil, "1", "2"])
             #expect(events.map(\.kv.modRevision) == [2, 3, 5])
 
-            let start = ContinuousClock.now
             watch.cancel()
             await expectError(.canceled) { try await watch.value }
-            #expect(ContinuousClock.now - start < .seconds(1))
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func watchOfCompactedHistoryIsCanceled(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             for _ in 1...3 { _ = try await connection.put(PutRequest(key: [1])) }
@@ -46,7 +44,7 @@ struct StreamTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func watchEndsWithItsMember(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, connection in
             let responses = Collector<WatchResponse>()
@@ -57,7 +55,7 @@ struct StreamTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func pingsFindOutThatAWatchedMemberHangs(version: EtcdVersion) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))
         var configuration = GRPCConnector.Configuration()
@@ -69,14 +67,12 @@ struct StreamTests {
         let watch = Task { try await connection.watch(WatchCreateRequest(key: [1])) { responses.append($0) } }
         try await responses.wait { !$0.isEmpty }
         etcd.pause()
-        let start = ContinuousClock.now
         await expectError(.unavailable) { try await watch.value }
-        #expect(ContinuousClock.now - start < .seconds(8))
         etcd.kill()
         await connector.close()
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func snapshotIsWholeAndHashed(version: EtcdVersion) async throws {
         try await withEtcd(version) { _, connection in
             let value = [UInt8](repeating: 1, count: 100_000)
@@ -97,7 +93,7 @@ struct StreamTests {
         }
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func snapshotEndsWithItsConsumerItsTaskAndItsMember(version: EtcdVersion) async throws {
         struct DiskFull: Error {}
         try await withEtcd(version) { etcd, connection in

@@ -41,7 +41,7 @@ final class Collector<Element: Sendable>: Sendable {
 
     @discardableResult
     func wait(until isEnough: @Sendable ([Element]) -> Bool) async throws -> [Element] {
-        try await poll(within: .seconds(10), "only \(self.all) came") { isEnough(self.all) ? self.all : nil }
+        try await poll("only \(self.all) came") { isEnough(self.all) ? self.all : nil }
     }
 }
 
@@ -52,4 +52,17 @@ func expectError(
     let error = await #expect(throws: EtcdError.self, sourceLocation: location) { try await body() }
     #expect(error?.code == code, "\(String(describing: error))", sourceLocation: location)
     if let message { #expect(error?.message == message, sourceLocation: location) }
+}
+
+extension EtcdProcess {
+    /// Waits until a connection to the client port holds this many bytes that the paused member has not read.
+    func waitForUnreadBytes(_ count: Int) async throws {
+        try await waitUntil("the request reaches \(self.clientURL)") {
+            // Columns: slot, local address:port, remote address:port, state, sent:received queue; all hexadecimal.
+            TemporaryDirectory.readText("/proc/net/tcp").split(separator: "\n").contains { line in
+                let numbers = line.split(separator: " ").map { Int($0.split(separator: ":").last ?? "", radix: 16) }
+                return numbers.count > 4 && numbers[1] == self.clientPort && numbers[4] ?? 0 >= count
+            }
+        }
+    }
 }

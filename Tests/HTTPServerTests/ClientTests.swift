@@ -65,7 +65,7 @@ struct ClientTests {
                 etcd.etcdctl, ["--endpoints=127.0.0.1:\(port)", "make-mirror", "127.0.0.1:\(port)"],
                 output: directory.path + "/output")
             defer { mirror.killAndWait() }
-            let putters = try await poll(within: .seconds(30), "1,000 puts: \(directory.read("output"))") {
+            let putters = try await poll("1,000 puts: \(directory.read("output"))") {
                 let putters = store.putters.withLock { $0 }
                 return putters.count >= 1_000 ? putters : nil
             }

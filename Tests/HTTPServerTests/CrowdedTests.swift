@@ -60,7 +60,7 @@ struct CrowdedTests {
                     #expect(crowd[number].call("/test.Live/Echo", [1]).messages == [[1]])
                 }
             }
-            try await poll(within: .seconds(5), "the others are closed") { live.server.connectionCount <= 8 ? () : nil }
+            try await poll("the others are closed") { live.server.connectionCount <= 8 ? () : nil }
             tell()
             #expect(self.read(watcher, until: "news").contains("news"))
             withExtendedLifetime(crowd) {}
@@ -81,7 +81,7 @@ struct CrowdedTests {
             var crowd = try (0..<6).map { _ in try served() }
             #expect(first.call("/test.Live/Echo", [2], stream: 3).messages == [[2]])
             crowd.append(try served())
-            try await poll(within: .seconds(5), "one has made room") { live.server.connectionCount == 7 ? () : nil }
+            try await poll("one has made room") { live.server.connectionCount == 7 ? () : nil }
             #expect(first.call("/test.Live/Echo", [3], stream: 5).messages == [[3]])
             withExtendedLifetime(crowd) {}
         }
@@ -101,7 +101,7 @@ struct CrowdedTests {
                 first.send(.data(1, Client.message([number])))
                 #expect(first.frames { $0.type == 0 }.messages == [[number]])
             }
-            try await poll(within: .seconds(5), "the others are closed") { live.server.connectionCount == 7 ? () : nil }
+            try await poll("the others are closed") { live.server.connectionCount == 7 ? () : nil }
             withExtendedLifetime(crowd) {}
         }
     }

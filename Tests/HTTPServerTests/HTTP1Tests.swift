@@ -136,7 +136,7 @@ struct HTTP1Tests {
                 written.store(0, ordering: .relaxed)
                 let client = try RawClient(port: port, greets: false)
                 client.send(Array(request.utf8))
-                _ = try await poll(within: .seconds(10), "it begins") { written.load(ordering: .relaxed) > 0 ? () : nil }
+                _ = try await poll("it begins") { written.load(ordering: .relaxed) > 0 ? () : nil }
                 let ahead = try await self.settled { written.load(ordering: .relaxed) }
                 #expect(ahead < parts / 4, "what the kernel takes, and half a megabyte")
                 #expect(client.readBytes(parts * part.count) >= parts * part.count)
@@ -157,7 +157,7 @@ struct HTTP1Tests {
                 })
         }
         func ended(_ lines: [String]) async throws {
-            try await poll(within: .seconds(10), "\(lines) are ended") { journal.all.sorted() == lines.sorted() ? () : nil }
+            try await poll("\(lines) are ended") { journal.all.sorted() == lines.sorted() ? () : nil }
         }
         var limits = HTTPServerConfiguration.Limits()
         limits.idleTimeout = .seconds(1)

@@ -63,7 +63,7 @@ struct InnerCallTests {
     func parts() async throws {
         try await LiveServer.run { live, _ in
             let reply = Task { try await live.server.call("/test.Live/Never", [], InnerRequest()) }
-            let call = try await poll(within: .seconds(10), "the call came") { live.lastContext }
+            let call = try await poll("the call came") { live.lastContext }
             let message = (0..<3_000).map { UInt8(truncatingIfNeeded: $0 / 7) }
             live.send { $0.reply(call.id, from: ArraySource(message)) }
             #expect(try await reply.value == message)
@@ -75,13 +75,13 @@ struct InnerCallTests {
         let cancelled = GRPCStatus(.cancelled, "context canceled")
         try await LiveServer.run { live, _ in
             let call = Task { try await live.server.call("/test.Live/Never", [], InnerRequest()) }
-            _ = try await poll(within: .seconds(10), "the call came") { live.lastContext }
+            _ = try await poll("the call came") { live.lastContext }
             call.cancel()
             await #expect(throws: cancelled) { try await call.value }
             #expect(live.journal.all == ["cancelled"])
 
             let early = Task {
-                while !Task.isCancelled { await Task.yield() }
+                try? await Task.sleep(for: .seconds(3600))
                 return try await live.server.call("/test.Live/Never", [], InnerRequest())
             }
             early.cancel()
@@ -109,7 +109,7 @@ struct InnerCallTests {
             let stream = try live.server.stream("/test.Live/Stream", InnerRequest()) { _ in false }
             stream.send([1])
             #expect(await stream.status().code == .cancelled)
-            _ = try await poll(within: .seconds(10), "its handler knows") {
+            _ = try await poll("its handler knows") {
                 live.journal.all == ["closed cancelled"] ? true : nil
             }
 
@@ -117,7 +117,7 @@ struct InnerCallTests {
             let status = Task { await silent.status() }
             status.cancel()
             #expect(await status.value.code == .cancelled)
-            _ = try await poll(within: .seconds(10), "its handler knows") { live.journal.all.count == 2 ? true : nil }
+            _ = try await poll("its handler knows") { live.journal.all.count == 2 ? true : nil }
         }
     }
 
@@ -128,20 +128,17 @@ struct InnerCallTests {
         try await LiveServer.run(limits) { live, _ in
             let taker = Taker(isOpen: false)
             let stream = try live.server.stream("/test.Live/Flood", InnerRequest(), onMessage: taker.take)
-            let call = try await poll(within: .seconds(10), "the stream opened") { live.openStreams.first }
+            let call = try await poll("the stream opened") { live.openStreams.first }
             var count = 0
-            // In one batch: while the event loop takes a message over, it counts twice for a moment.
-            live.send { batch in
-                while call.canWrite {
-                    batch.message(call, [UInt8](repeating: 7, count: 1_000))
-                    count += 1
-                }
+            while call.canWrite {
+                live.send { $0.message(call, [UInt8](repeating: 7, count: 1_000)) }
+                count += 1
             }
             #expect(count == 10)
-            _ = try await poll(within: .seconds(10), "the first came") { taker.messages.count == 1 ? true : nil }
+            _ = try await poll("the first came") { taker.messages.count == 1 ? true : nil }
             #expect(!call.canWrite && !live.journal.all.contains("writable"))
             taker.open()
-            _ = try await poll(within: .seconds(10), "the writer is told") {
+            _ = try await poll("the writer is told") {
                 live.journal.all.contains("writable") ? true : nil
             }
             #expect(call.canWrite)
@@ -155,7 +152,7 @@ struct InnerCallTests {
         try await LiveServer.run { live, _ in
             let stream = try live.server.stream("/test.Live/Stream", InnerRequest()) { _ in true }
             let call = Task { try await live.server.call("/test.Live/Never", [], InnerRequest()) }
-            _ = try await poll(within: .seconds(10), "both came") {
+            _ = try await poll("both came") {
                 live.lastContext != nil && !live.openStreams.isEmpty ? true : nil
             }
             await live.server.shutdown(grace: .zero)

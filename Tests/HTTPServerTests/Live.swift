@@ -118,15 +118,6 @@ final class RawClient {
     }
 }
 
-/// Runs each part of a task on a thread of its own: where a client blocks, it holds up none of the few threads that all other
-/// tasks share, those of the server among them.
-private final class ThreadExecutor: TaskExecutor {
-    func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job)
-        startThread(named: "test") { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
-    }
-}
-
 /// A server under test, and what its methods need of it.
 final class LiveServer: Sendable {
     /// Unary calls that are answered by a thread of their own.
@@ -201,7 +192,7 @@ final class LiveServer: Sendable {
         }
         do {
             let addresses = try await server.start()
-            try await withTaskExecutorPreference(ThreadExecutor()) { try await body(live, addresses.first?.port ?? 0) }
+            try await onOwnThread { try await body(live, addresses.first?.port ?? 0) }
         } catch {
             await live.end(group)
             throw error

@@ -72,7 +72,7 @@ struct LiveTests {
             let client = try RawClient(port: port, receiveBuffer: 8192)
             client.send(.settings([(4, 1 << 30)]), .window(0, 1 << 30))
             client.send(.headers(1, Client.request("/test.Live/Flood")), .data(1, Client.message([]), end: true))
-            let call = try await poll(within: .seconds(10), "the stream opens") { live.openStreams.first }
+            let call = try await poll("the stream opens") { live.openStreams.first }
             // Until nothing has moved for as long as many looks take: all buffers on the way are full.
             var (written, most, looks) = (0, 0, 0)
             while looks < 50 {
@@ -111,19 +111,19 @@ struct LiveTests {
             client.send(
                 .headers(1, Client.request("/test.Live/Never", [("grpc-timeout", "20S")])),
                 .data(1, Client.message([]), end: true))
-            let context = try await poll(within: .seconds(10), "the call comes") { live.lastContext }
+            let context = try await poll("the call comes") { live.lastContext }
             let left = try #require(context.deadline) - .now()
             #expect(left > .seconds(10) && left <= .seconds(20))
             client.send(.reset(1))
-            try await poll(within: .seconds(10), "the cancellation comes") { live.journal.all == ["cancelled"] ? () : nil }
+            try await poll("the cancellation comes") { live.journal.all == ["cancelled"] ? () : nil }
             live.send { $0.reply(context.id, [1]) }
             do {
                 let other = try RawClient(port: port)
                 other.send(.headers(1, Client.request("/test.Live/Never")), .data(1, Client.message([]), end: true))
                 other.send(.headers(3, Client.request("/test.Live/Stream")))
-                _ = try await poll(within: .seconds(10), "the stream comes") { live.openStreams.first }
+                _ = try await poll("the stream comes") { live.openStreams.first }
             }
-            try await poll(within: .seconds(10), "the end of the connection is noticed") {
+            try await poll("the end of the connection is noticed") {
                 live.journal.all.count == 3 ? () : nil
             }
             #expect(Set(live.journal.all) == ["cancelled", "closed disconnected"])
@@ -137,7 +137,7 @@ struct LiveTests {
         try await LiveServer.run { live, port in
             let client = try RawClient(port: port)
             client.send(.headers(1, Client.request("/test.Live/Never")), .data(1, Client.message([]), end: true))
-            let context = try await poll(within: .seconds(10), "the call comes") { live.lastContext }
+            let context = try await poll("the call comes") { live.lastContext }
             async let down: Void = live.server.shutdown(grace: .seconds(30))
             let goAway = client.frames { $0.type == 7 }.last
             #expect(goAway?.number(0) == 0x7FFF_FFFF)
@@ -154,7 +154,7 @@ struct LiveTests {
         try await LiveServer.run { live, port in
             let client = try RawClient(port: port)
             client.send(.headers(1, Client.request("/test.Live/Never")), .data(1, Client.message([]), end: true))
-            _ = try await poll(within: .seconds(10), "the call comes") { live.lastContext }
+            _ = try await poll("the call comes") { live.lastContext }
             await live.server.shutdown(grace: .milliseconds(100))
             #expect(live.server.connectionCount == 0 && live.journal.all == ["cancelled"])
             #expect(client.answer(1).status == "14 the server is shutting down")
@@ -223,10 +223,10 @@ struct LiveTests {
             greeted.send(Client.preface)
             let http = try RawClient(port: port, greets: false)
             http.send(Array("GET /health HT".utf8))
-            try await poll(within: .seconds(10), "all four are there") { live.server.connectionCount == 4 ? () : nil }
+            try await poll("all four are there") { live.server.connectionCount == 4 ? () : nil }
             #expect(mute.frame() == nil && slow.frame() == nil && http.frame() == nil)
             #expect(greeted.frames { $0.type == 7 }.last?.number(4) == UInt64(4))
-            try await poll(within: .seconds(10), "they are gone") { live.server.connectionCount == 0 ? () : nil }
+            try await poll("they are gone") { live.server.connectionCount == 0 ? () : nil }
         }
     }
 

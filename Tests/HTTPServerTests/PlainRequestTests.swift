@@ -13,7 +13,7 @@ private final class Turns: Sendable {
     func connection(
         _ limits: HTTPServerConfiguration.Limits = .init(), handler: @escaping HTTP1Handler
     ) -> RPCConnection {
-        let service = PlainRequests.Service(handler: handler, loop: MultiThreadedEventLoopGroup.singleton.next()) { turn, _ in
+        let service = PlainRequests.Service(handler: handler) { turn, _ in
             self.waiting.withLock { $0.append(turn) }
         }
         var configuration = HTTPServerConfiguration(addresses: [])

@@ -9,7 +9,9 @@ import Testing
 @Suite("Connections with TLS", .serialized)
 struct SecurityTests {
     /// A server's side, and a client that knows it.
-    private func sides(allowsClearText: Bool = false) throws -> (HTTPServerConfiguration.Security, ClientSecurity) {
+    private func sides(
+        allowsClearText: Bool = false, closeTimeoutSeconds: Int64 = 5
+    ) throws -> (HTTPServerConfiguration.Security, ClientSecurity) {
         let now = SystemClock().now()
         let authority = try Authority(name: "tests", now: now, ends: now + .seconds(3600))
         let request = Authority.Request(name: "server", hosts: ["127.0.0.1"], isServer: true, ends: now + .seconds(3600))
@@ -18,8 +20,9 @@ struct SecurityTests {
         let file = try RealDisk().open(path, .create)
         try file.write(Array(try authority.issue(request, now: now).utf8), at: 0)
         try file.close()
-        let rules = ServerSecurity.Rules(
+        var rules = ServerSecurity.Rules(
             files: TLSFiles(certificate: path, key: path, authorities: nil), requiresCertificate: false)
+        rules.closeTimeoutSeconds = closeTimeoutSeconds
         let server = try ServerSecurity(rules, disk: RealDisk()) { _ in }
         let client = try ClientSecurity(certificate: nil, key: nil, authorities: authority.certificate)
         return (HTTPServerConfiguration.Security(tls: server, allowsClearText: allowsClearText), client)
@@ -74,7 +77,7 @@ struct SecurityTests {
             let call =
                 [.headers(1, Client.request("/test.Live/Echo")), .data(1, Client.message([1]), end: true)] as [WireFrame]
             try await channel.writeAndFlush(ByteBuffer(bytes: Client.hello + call.flatMap(\.bytes)))
-            let context = try await poll(within: .seconds(10), "the call came") { live.lastContext }
+            let context = try await poll("the call came") { live.lastContext }
             #expect(context.commonName == "alice")
             try await channel.close()
         }
@@ -108,16 +111,19 @@ struct SecurityTests {
         (limits.handshakeTimeout, limits.maxHandshakes) = (.seconds(2), 8)
         try await LiveServer.run(limits, security: security) { live, port in
             let slow = try (0..<2).map { _ in try self.beginSlowly(port) }
-            _ = try await poll(within: .seconds(5), "both are there") { live.server.connectionCount == 2 ? true : nil }
+            _ = try await poll("both are there") { live.server.connectionCount == 2 ? true : nil }
             await #expect(throws: (any Error).self) { try await self.agree(client, port) }
             for client in slow { #expect(client.receive().isEmpty) }
             try await self.agree(client, port)
         }
     }
 
-    @Test("A client over HTTP/1 that has its answer does not hold up the server's end", arguments: ["keep-alive", "close"])
+    @Test(
+        "A client over HTTP/1 that has its answer does not hold up the server's end", .timeLimit(.minutes(5)),
+        arguments: ["keep-alive", "close"])
     func farewell(connection: String) async throws {
-        let (security, client) = try self.sides()
+        // A server that waited for either timeout would outlast the test.
+        let (security, client) = try self.sides(closeTimeoutSeconds: 3600)
         try await LiveServer.run(security: security) { live, port in
             let channel = try await self.connect(client, port)
             let answered = channel.eventLoop.makePromise(of: Void.self)
@@ -125,9 +131,9 @@ struct SecurityTests {
             let request = "GET / HTTP/1.1\r\nhost: x\r\nconnection: \(connection)\r\n\r\n"
             try await channel.writeAndFlush(ByteBuffer(string: request))
             try await answered.futureResult.get()
-            let time = await ContinuousClock().measure { await live.server.shutdown(grace: .seconds(30)) }
-            #expect(time < .seconds(4))
+            await live.server.shutdown(grace: .hours(1))
             try await channel.closeFuture.get()
+            #expect(live.server.connectionCount == 0)
         }
     }
 

@@ -1,5 +1,6 @@
 import FakeKubernetes
 import Kubernetes
+import TestSupport
 import Testing
 import YAML
 
@@ -9,14 +10,14 @@ struct ClientTests {
     private let client: KubernetesClient
 
     init() {
-        let clock = HastyClock()
+        let clock = TestClock.skippingSleeps()
         self.server = FakeKubernetes(clock: clock)
         self.client = KubernetesClient(self.server, clock: clock)
     }
 
     private func client(_ answers: [ScriptedServer.Answer]) -> (KubernetesClient, ScriptedServer) {
         let server = ScriptedServer(answers)
-        return (KubernetesClient(server, clock: HastyClock()), server)
+        return (KubernetesClient(server, clock: TestClock.skippingSleeps()), server)
     }
 
     @Test("An object that is not there is nil; a kind that is not there is an error")

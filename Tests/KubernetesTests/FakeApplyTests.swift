@@ -1,12 +1,13 @@
 internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
+internal import TestSupport
 internal import Testing
 internal import YAML
 
 @Suite("The API server of tests: server-side apply")
 struct FakeApplyTests {
-    let server = FakeKubernetes(clock: FakeClock())
+    let server = FakeKubernetes(clock: TestClock())
     let path = KubernetesKind.service.path(namespace: "default", name: "orders")
 
     private func service(_ fields: String, metadata: String = "") -> String {

@@ -1,12 +1,13 @@
 internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
+internal import TestSupport
 internal import Testing
 internal import YAML
 
 @Suite("The API server of tests: how objects end")
 struct FakeControllersTests {
-    let server = FakeKubernetes(clock: FakeClock())
+    let server = FakeKubernetes(clock: TestClock())
     let path = KubernetesKind.cluster.path(namespace: "default", name: "orders")
 
     init() { self.server.install(Manifests.definitions()) }

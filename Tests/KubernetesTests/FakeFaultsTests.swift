@@ -1,12 +1,13 @@
 internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
+internal import TestSupport
 internal import Testing
 internal import YAML
 
 @Suite("The API server of tests: faults and rights")
 struct FakeFaultsTests {
-    let server = FakeKubernetes(clock: FakeClock())
+    let server = FakeKubernetes(clock: TestClock())
     let path = KubernetesKind.secret.path(namespace: "default")
 
     private func create(_ name: String) async throws -> Int {

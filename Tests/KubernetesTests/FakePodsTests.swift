@@ -2,6 +2,7 @@ internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 internal import YAML
 
@@ -27,13 +28,13 @@ private final class SlowPods: PodHost {
     func start(_ pod: Node) async -> PodState { .running(isReady: true) }
 
     func stop(_ pod: Node) async {
-        while !self.isOver.withLock(\.self) { await Task.yield() }
+        try? await waitUntil("the pod may end") { self.isOver.withLock(\.self) }
     }
 }
 
 @Suite("The API server of tests: pods, claims and nodes")
 struct FakePodsTests {
-    let clock = FakeClock()
+    let clock = TestClock()
     private let host = NotedPods()
     let server: FakeKubernetes
 
@@ -59,18 +60,18 @@ struct FakePodsTests {
         #expect(self.host.notes.withLock { $0.last } == "stop a")
     }
 
-    @Test("No request waits for pods that take their time", .timeLimit(.minutes(1)))
-    func slow() async {
+    @Test("No request waits for pods that take their time", .timeLimit(.minutes(5)))
+    func slow() async throws {
         let host = SlowPods()
         let server = FakeKubernetes(clock: self.clock, pods: host)
         server.createMember("a")
         await server.settle()
-        while server.phase("a") != "Running" { await Task.yield() }
+        try await waitUntil("the pod runs") { server.phase("a") == "Running" }
         server.delete(.pod, "default", "a")
         await server.settle()
         #expect(server.object(.pod, "default", "a") != nil)
         host.isOver.withLock { $0 = true }
-        while server.object(.pod, "default", "a") != nil { await Task.yield() }
+        try await waitUntil("the pod is gone") { server.object(.pod, "default", "a") == nil }
     }
 
     @Test("A lost node's pod is to end after five minutes, and stays until the node is heard")
@@ -78,10 +79,10 @@ struct FakePodsTests {
         self.server.createMember("a")
         await self.server.settle()
         self.server.silence("node-1")
-        self.clock.advance(339)
+        self.clock.advance(by: .seconds(339))
         await self.server.settle()
         #expect(self.server.object(.pod, "default", "a")?["metadata"]?["deletionTimestamp"] == nil)
-        self.clock.advance(1)
+        self.clock.advance(by: .seconds(1))
         await self.server.settle()
         #expect(self.server.object(.pod, "default", "a")?["metadata"]?["deletionTimestamp"] != nil)
         #expect(self.host.notes.withLock { $0 } == ["start a"])
@@ -98,7 +99,7 @@ struct FakePodsTests {
         #expect(self.host.notes.withLock { $0.count } == 2)
         await self.server.report("default", "a", .ended(code: 1))
         #expect(self.host.notes.withLock { $0.count } == 2)
-        self.clock.advance(10)
+        self.clock.advance(by: .seconds(10))
         await self.server.settle()
         #expect(self.host.notes.withLock { $0.count } == 3)
         #expect(self.server.object(.pod, "default", "a")?["status"]?["containerStatuses"]?[0]?["restartCount"] == 2)

@@ -4,16 +4,6 @@ internal import Platform
 internal import Synchronization
 internal import YAML
 
-/// A time that goes on only when a test says so.
-final class FakeClock: WallClock {
-    private let passed = Mutex<Duration>(.zero)
-
-    func now() -> Timestamp { Timestamp(seconds: 1_800_000_000) + self.uptime() }
-    func uptime() -> Duration { self.passed.withLock { $0 } }
-    func sleep(for duration: Duration) async throws {}
-    func advance(_ seconds: Int) { self.passed.withLock { $0 += .seconds(seconds) } }
-}
-
 extension KubernetesKind {
     static let cluster = KubernetesKind("quorate.dev", "v1alpha1", "EtcdCluster", "etcdclusters")
 

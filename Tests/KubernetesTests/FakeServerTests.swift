@@ -1,12 +1,13 @@
 internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
+internal import TestSupport
 internal import Testing
 internal import YAML
 
 @Suite("The API server of tests: objects")
 struct FakeServerTests {
-    let server = FakeKubernetes(clock: FakeClock())
+    let server = FakeKubernetes(clock: TestClock())
     let clusters = KubernetesKind.cluster.path(namespace: "default")
     let orders = KubernetesKind.cluster.path(namespace: "default", name: "orders")
 

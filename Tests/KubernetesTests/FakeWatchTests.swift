@@ -2,6 +2,7 @@ internal import FakeKubernetes
 internal import Kubernetes
 internal import Platform
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 internal import YAML
 
@@ -18,7 +19,7 @@ private final class ToldLines: Sendable {
 
 @Suite("The API server of tests: watches")
 struct FakeWatchTests {
-    let clock = FakeClock()
+    let clock = TestClock()
     let server: FakeKubernetes
     let path = KubernetesKind.secret.path(namespace: "default")
 
@@ -32,7 +33,7 @@ struct FakeWatchTests {
     /// Watches from a version on, until the server has ended it: all that was to tell comes first.
     private func watch(from version: String, _ query: [String: String] = [:]) async throws -> [String] {
         let told = ToldLines()
-        self.clock.advance(10)
+        self.clock.advance(by: .seconds(10))
         let query = query.merging(["watch": "1", "resourceVersion": version, "timeoutSeconds": "0"]) { given, _ in given }
         try await self.server.stream(KubernetesRequest("GET", self.path, query: query)) { told.take($0) }
         return told.lines.withLock { $0 }
@@ -85,11 +86,11 @@ struct FakeWatchTests {
         let server = self.server
         async let watch: Void = server.stream(request) { told.take($0) }
         self.create("a")
-        while told.lines.withLock({ $0.isEmpty }) { await Task.yield() }
-        self.clock.advance(60)
+        try await waitUntil("the first line arrives") { told.lines.withLock { !$0.isEmpty } }
+        self.clock.advance(by: .seconds(60))
         await self.server.settle()
-        while told.lines.withLock({ $0.count < 2 }) { await Task.yield() }
-        self.clock.advance(240)
+        try await waitUntil("the second line arrives") { told.lines.withLock { $0.count >= 2 } }
+        self.clock.advance(by: .seconds(240))
         await self.server.settle()
         try await watch
         #expect(told.lines.withLock { $0.prefix(2) } == ["ADDED a", "BOOKMARK "])

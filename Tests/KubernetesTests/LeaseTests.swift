@@ -2,14 +2,15 @@ import FakeKubernetes
 import Kubernetes
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 import YAML
 
-@Suite("The lease by which one operator leads", .timeLimit(.minutes(1)))
+@Suite("The lease by which one operator leads", .timeLimit(.minutes(5)))
 struct LeaseTests {
     private typealias Term = (number: Int64, isHeld: @Sendable () -> Bool)
 
-    private let clock = HandClock()
+    private let clock = TestClock()
 
     /// Leads until it is cancelled, and tells each term's begin and end.
     private func contend(
@@ -61,10 +62,10 @@ struct LeaseTests {
         let term = try #require(await terms.next())
         for _ in 0..<20 {
             // The renewal and the deadline.
-            await self.clock.sleepers(2)
+            try await self.clock.waitForSleepers(2)
             self.clock.advance(by: .seconds(2))
         }
-        await self.clock.sleepers(2)
+        try await self.clock.waitForSleepers(2)
         #expect(term.isHeld())
         let spec = server.object(.lease, "quorate-system", "quorate")?["spec"]
         #expect(spec?["renewTime"]?.string == "2027-01-15T08:00:40.000000Z")
@@ -80,7 +81,7 @@ struct LeaseTests {
         let contender = self.contend(server, "a", begins, ends)
         var (terms, ended) = (begins.stream.makeAsyncIterator(), ends.stream.makeAsyncIterator())
         let term = try #require(await terms.next())
-        await self.clock.sleepers(2)
+        try await self.clock.waitForSleepers(2)
         let spec: Node = .mapping(["holderIdentity": "b", "leaseTransitions": 2])
         server.merge(.lease, "quorate-system", "quorate", .mapping(["spec": spec]))
         self.clock.advance(by: .seconds(2))
@@ -101,7 +102,7 @@ struct LeaseTests {
         server.cut()
         for second in stride(from: 0, to: 10, by: 2) {
             #expect(term.isHeld(), "after \(second) seconds")
-            await self.clock.sleepers(2)
+            try await self.clock.waitForSleepers(2)
             self.clock.advance(by: .seconds(2))
         }
         #expect(!term.isHeld())

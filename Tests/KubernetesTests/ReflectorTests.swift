@@ -1,9 +1,10 @@
 import FakeKubernetes
 import Kubernetes
+import TestSupport
 import Testing
 import YAML
 
-@Suite("Lists, and then watches", .timeLimit(.minutes(1)))
+@Suite("Lists, and then watches", .timeLimit(.minutes(5)))
 struct ReflectorTests {
     /// `+a` for a change of `a`, `-a` for its deletion, `=a,b` for a list.
     private func words(_ change: Reflector.Change) -> String {
@@ -16,7 +17,7 @@ struct ReflectorTests {
     }
 
     private func run(_ connection: any KubernetesConnection, _ kind: KubernetesKind) -> (Task<Void, Never>, Told<String>) {
-        let (clock, told) = (HastyClock(), Told<String>())
+        let (clock, told) = (TestClock.skippingSleeps(), Told<String>())
         let reflector = Reflector(
             KubernetesClient(connection, clock: clock), kind, namespace: "default", clock: clock, log: { _ in })
         return (Task { await reflector.run { told.tell.yield(self.words($0)) } }, told)
@@ -24,7 +25,7 @@ struct ReflectorTests {
 
     @Test("What is there comes first, then each change once, and no second list")
     func changes() async {
-        let server = FakeKubernetes(clock: HastyClock())
+        let server = FakeKubernetes(clock: TestClock.skippingSleeps())
         server.create(.secret, named("a"))
         let (task, told) = self.run(server, .secret)
         var words = told.stream.makeAsyncIterator()

@@ -59,7 +59,7 @@ struct CorruptCheckTests {
 
     @Test(
         "--initial-corrupt-check keeps a member from serving other keys than the others, and says who is wrong",
-        .timeLimit(.minutes(2)), arguments: EtcdVersion.enabled)
+        .timeLimit(.minutes(5)), arguments: EtcdVersion.matrix)
     func atTheStart(version: EtcdVersion) async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(version), [.ours, .ours, .etcd])
         try await cluster.put(40, through: 0, "k")
@@ -86,8 +86,8 @@ struct CorruptCheckTests {
     }
 
     @Test(
-        "--corrupt-check-time raises the alarm of who is wrong, and none while all is well", .timeLimit(.minutes(2)),
-        arguments: EtcdVersion.enabled)
+        "--corrupt-check-time raises the alarm of who is wrong, and none while all is well", .timeLimit(.minutes(5)),
+        arguments: EtcdVersion.matrix)
     func whileRunning(version: EtcdVersion) async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(version), [.ours, .ours, .etcd]) {
             $0.corruptCheckTime = .milliseconds(30)
@@ -108,7 +108,7 @@ struct CorruptCheckTests {
         try await cluster.seats[1].stop()
         try self.damage(cluster.seats[1])
         try await cluster.seats[1].start()
-        let alarms = try await poll(within: .seconds(30), "an alarm") {
+        let alarms = try await poll("an alarm") {
             let alarms = try await client.etcdctl("alarm", "list")
             return alarms.isEmpty ? nil : alarms
         }

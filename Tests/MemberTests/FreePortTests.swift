@@ -9,9 +9,8 @@ struct FreePortTests {
         let port = try Loopback.freePorts(1)[0]
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
-                while !Task.isCancelled {
-                    _ = try Command.runAndWait("/bin/true", [])
-                    await Task.yield()
+                try await onOwnThread {
+                    while !Task.isCancelled { _ = try Command.runAndWait("/bin/true", []) }
                 }
             }
             for _ in 0..<20_000 { _ = try DeadPort(port, isLent: true) }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("The log of a member that runs")
 struct LogOfMemberTests {
-    @Test("Says who cannot be reached and that there is no leader, and when both are over", .timeLimit(.minutes(2)))
+    @Test("Says who cannot be reached and that there is no leader, and when both are over", .timeLimit(.minutes(5)))
     func lonely() async throws {
         let ports = try Loopback.freePorts(4)
         let directory = try TemporaryDirectory()
@@ -26,7 +26,7 @@ struct LogOfMemberTests {
         let log = MemberLog()
         /// Waits for a line with all of these words.
         func wait(for words: String...) async throws {
-            try await poll(within: .seconds(30), "the log says \(words):\n\(log.text)") {
+            try await poll("the log says \(words):\n\(log.text)") {
                 log.text.split(separator: "\n").contains { line in words.allSatisfy { line.contains($0) } } ? () : nil
             }
         }

@@ -26,7 +26,7 @@ struct LostDataTests {
         }
         let first = try await MemberServer.start(settings[0]) { Issue.record("the first ended: \($0)") }
         let second = try await MemberServer.start(settings[1]) { Issue.record("the second ended: \($0)") }
-        try await poll(within: .seconds(30), "the first knows that the second has started") {
+        try await poll("the first knows that the second has started") {
             let members = try Loopback.exchange("GET", "/members", port: ports[2]).body
             return members.contains("127.0.0.1:\(ports[1])") ? () : nil
         }

@@ -211,7 +211,7 @@ struct MemberSettingFormsTests {
         ])
         let member = try await MemberServer.start(settings.configuration) { Issue.record("the member ended: \($0)") }
         // Clients are let in once there is a leader.
-        try await poll(within: .seconds(20), "HTTP is served") { Loopback.get("/version", port: ports[2]) == 200 ? () : nil }
+        try await poll("HTTP is served") { Loopback.get("/version", port: ports[2]) == 200 ? () : nil }
         for path in ["/version", "/metrics"] {
             #expect(Loopback.get(path, port: ports[2]) == 200 && Loopback.get(path, port: ports[0]) == 404, "\(path)")
         }

@@ -114,7 +114,7 @@ final class MixedCluster {
         let cluster = self.seats.map { (name: $0.etcd.name, url: $0.etcd.peerURL) } + [(name: name, url: url)]
         let first = self.seats[0].etcd
         // Refused until all members have been connected for five seconds.
-        _ = try await poll(within: .seconds(30), every: .milliseconds(300), "\(name) is added") { () -> Bool? in
+        _ = try await poll(every: .milliseconds(300), "\(name) is added") { () -> Bool? in
             do {
                 try await first.etcdctl("member", "add", name, "--peer-urls=\(url)")
                 return true
@@ -140,7 +140,7 @@ final class MixedCluster {
     func expectEqual(_ up: [Int]? = nil, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         let up = up ?? Array(self.seats.indices)
         var hashes: [String] = []
-        _ = try await poll(within: .seconds(30), "all members are at one revision") { () -> Bool? in
+        _ = try await poll("all members are at one revision") { () -> Bool? in
             hashes = []
             for index in up {
                 let line = try await self.seats[index].etcd.etcdctl("endpoint", "hashkv", "--write-out=fields")
@@ -153,7 +153,7 @@ final class MixedCluster {
 
     /// The number of the seat that leads.
     func leader(_ up: [Int]? = nil) async throws -> Int {
-        try await poll(within: .seconds(20), "there is a leader") {
+        try await poll("there is a leader") {
             for index in up ?? Array(self.seats.indices) {
                 let fields = try await self.seats[index].etcd.etcdctl("endpoint", "status", "--write-out=json")
                 if Self.number("leader", fields) == Self.number("member_id", fields) { return index }
@@ -187,7 +187,7 @@ final class MixedCluster {
 extension EtcdProcess {
     /// Like `waitUntilHealthy`, whoever it is that listens there.
     func waitUntilHealthyOnPort() async throws {
-        try await poll(within: .seconds(30), "\(self.name) is healthy") {
+        try await poll("\(self.name) is healthy") {
             Loopback.get("/health", port: self.clientPort) == 200 ? () : nil
         }
     }

@@ -4,7 +4,7 @@ import Testing
 /// Members of ours and of etcd's in one cluster: each must take the other for one of its own.
 @Suite("Clusters", .serialized, .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct MixedClusterTests {
-    @Test("Three of ours: each serves, one may go, and comes back", .timeLimit(.minutes(2)))
+    @Test("Three of ours: each serves, one may go, and comes back", .timeLimit(.minutes(5)))
     func ours() async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(try #require(EtcdVersion.enabled.last)), [.ours, .ours, .ours])
         for seat in 0..<3 { try await cluster.put(10, through: seat, "k\(seat)-") }
@@ -29,7 +29,7 @@ struct MixedClusterTests {
         try await cluster.stop()
     }
 
-    @Test("A watch whose client wants a leader ends where there is none any more", .timeLimit(.minutes(1)))
+    @Test("A watch whose client wants a leader ends where there is none any more", .timeLimit(.minutes(5)))
     func requiredLeader() async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(try #require(EtcdVersion.enabled.last)), [.ours, .ours, .ours])
         // etcdctl asks for a leader, and ends when it is told that there is none.
@@ -43,8 +43,8 @@ struct MixedClusterTests {
     }
 
     @Test(
-        "Mixed, the leader on either side, with snapshots both ways", .timeLimit(.minutes(3)),
-        arguments: EtcdVersion.enabled, [[Seat.Kind.ours, .etcd, .etcd], [.ours, .ours, .etcd]])
+        "Mixed, the leader on either side, with snapshots both ways", .timeLimit(.minutes(5)),
+        arguments: EtcdVersion.matrix, sampled([[Seat.Kind.ours, .etcd, .etcd], [.ours, .ours, .etcd]]))
     func mixed(version: EtcdVersion, kinds: [Seat.Kind]) async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(version), kinds, snapshotCount: 25)
         for seat in 0..<3 {
@@ -66,8 +66,8 @@ struct MixedClusterTests {
 
     // One of ours that is alone makes its cluster 3.5, and no member of 3.4 may then join, as with etcd's own.
     @Test(
-        "One of ours joins etcd's cluster, and one of etcd's joins ours", .timeLimit(.minutes(2)),
-        arguments: EtcdVersion.enabled.flatMap { version in
+        "One of ours joins etcd's cluster, and one of etcd's joins ours", .timeLimit(.minutes(5)),
+        arguments: EtcdVersion.matrix.flatMap { version in
             [Seat.Kind.ours, .etcd].filter { $0 == .etcd || version != .v34 }.map { (version, $0) }
         })
     func joining(version: EtcdVersion, kind: Seat.Kind) async throws {

@@ -57,7 +57,7 @@ private final class Messages<Message: WireMessage>: Sendable {
 struct OwnCallsTests {
     private static let everything = WatchRequest.create(WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: 1))
 
-    @Test("Keys, a watch, a lease and a snapshot", .timeLimit(.minutes(1)))
+    @Test("Keys, a watch, a lease and a snapshot", .timeLimit(.minutes(5)))
     func services() async throws {
         let bench = try await MemberBench.start()
         let calls = OwnCalls(bench)
@@ -67,7 +67,7 @@ struct OwnCallsTests {
         for number in 0..<20 { try await calls.put("k\(number)") }
         let range: RangeResponse = try await calls.ask("KV/Range", RangeRequest(key: [0], rangeEnd: [0], countOnly: true))
         #expect(range.count == 20)
-        _ = try await poll(within: .seconds(10), "all events came") { events.all.flatMap(\.events).count == 20 ? true : nil }
+        _ = try await poll("all events came") { events.all.flatMap(\.events).count == 20 ? true : nil }
         let end = Task { await watch.status() }
         end.cancel()
         #expect(await end.value.code == .cancelled)
@@ -90,7 +90,7 @@ struct OwnCallsTests {
         try await bench.member.stop()
     }
 
-    @Test("The member's end ends its calls", .timeLimit(.minutes(1)))
+    @Test("The member's end ends its calls", .timeLimit(.minutes(5)))
     func end() async throws {
         let bench = try await MemberBench.start()
         let calls = OwnCalls(bench)
@@ -103,7 +103,7 @@ struct OwnCallsTests {
         await #expect(throws: GRPCStatus(.stopped)) { try await OwnCalls().put("a") }
     }
 
-    @Test("While users are on, a call does what its user may", .timeLimit(.minutes(1)))
+    @Test("While users are on, a call does what its user may", .timeLimit(.minutes(5)))
     func users() async throws {
         let bench = try await MemberBench.start { $0.passwordCost = 4 }
         let calls = OwnCalls(bench)
@@ -121,7 +121,7 @@ struct OwnCallsTests {
             let answers = Messages<WatchResponse>()
             let watch = try calls.stream("/etcdserverpb.Watch/Watch", as: who, onMessage: answers.take)
             watch.send(Self.everything.encoded())
-            let first = try await poll(within: .seconds(10), "the watch is answered") { answers.all.first }
+            let first = try await poll("the watch is answered") { answers.all.first }
             #expect(first.canceled != isRoot)
             let snapshot = try calls.stream("/etcdserverpb.Maintenance/Snapshot", as: who) { _ in true }
             snapshot.send([])
@@ -133,7 +133,7 @@ struct OwnCallsTests {
         try await bench.member.stop()
     }
 
-    @Test("Passwords are changed, and many users log in at once", .timeLimit(.minutes(1)))
+    @Test("Passwords are changed, and many users log in at once", .timeLimit(.minutes(5)))
     func passwords() async throws {
         let bench = try await MemberBench.start { $0.passwordCost = 4 }
         let calls = OwnCalls(bench)

@@ -5,24 +5,14 @@ import Testing
 
 @testable import Member
 
-/// Moves only when it is told.
-private final class SetClock: WallClock {
-    private let time = Mutex(Duration.zero)
-
-    func now() -> Timestamp { Timestamp(seconds: 0) }
-    func uptime() -> Duration { self.time.withLock { $0 } }
-    func sleep(for duration: Duration) async throws {}
-    func advance(by duration: Duration) { self.time.withLock { $0 += duration } }
-}
-
 @Suite("Threads for passwords")
 struct PasswordThreadsTests {
     /// Runs work whose first piece takes until `meanwhile` has returned.
     /// - Returns: What each piece was told, by its number, in the order in which they were.
     private func told(
-        _ limits: PasswordThreads.Limits, _ pieces: Range<Int>, bytes: Int = 1, meanwhile: (SetClock, PasswordThreads) -> Void
+        _ limits: PasswordThreads.Limits, _ pieces: Range<Int>, bytes: Int = 1, meanwhile: (TestClock, PasswordThreads) -> Void
     ) async throws -> [String] {
-        let (clock, gate) = (SetClock(), Mailbox<Void>())
+        let (clock, gate) = (TestClock(), Mailbox<Void>())
         let lines = Mutex<[String]>([])
         let threads = PasswordThreads(number: 1, limits: limits, clock: clock)
         let begun = Mutex(false)
@@ -30,14 +20,14 @@ struct PasswordThreadsTests {
             begun.withLock { $0 = true }
             _ = gate.receive()
         }
-        _ = try await poll(within: .seconds(10), "the first has begun") { begun.withLock { $0 } ? true : nil }
+        _ = try await poll("the first has begun") { begun.withLock { $0 } ? true : nil }
         for piece in pieces {
             threads.run(bytes: bytes) { isInTime in lines.withLock { $0.append("\(piece) \(isInTime)") } }
         }
         meanwhile(clock, threads)
         gate.send(())
         defer { threads.close() }
-        return try await poll(within: .seconds(10), "all were told") {
+        return try await poll("all were told") {
             lines.withLock { $0.count == pieces.count ? $0 : nil }
         }
     }

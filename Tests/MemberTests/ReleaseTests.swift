@@ -10,13 +10,13 @@ import Testing
 struct ReleaseTests {
     private func storage(_ cluster: MixedCluster, becomes version: String) async throws {
         let member = try RemoteMember(cluster.seats[0].etcd.clientURL)
-        _ = try await poll(within: .seconds(30), "the storage is of \(version)") {
+        _ = try await poll("the storage is of \(version)") {
             try await member.call(Methods.status, StatusRequest()).storageVersion == version ? true : nil
         }
         await member.close()
     }
 
-    @Test("What etcd 3.5 wrote goes on as 3.6, and etcd 3.5 goes on with it after a downgrade", .timeLimit(.minutes(2)))
+    @Test("What etcd 3.5 wrote goes on as 3.6, and etcd 3.5 goes on with it after a downgrade", .timeLimit(.minutes(5)))
     func thereAndBack() async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(.v35), [.etcd], snapshotCount: 20) { $0.level = .v36 }
         let seat = cluster.seats[0]
@@ -42,7 +42,7 @@ struct ReleaseTests {
         try await cluster.stop()
     }
 
-    @Test("One of ours of 3.6 lives in a cluster of etcd 3.5, which stays one", .timeLimit(.minutes(2)))
+    @Test("One of ours of 3.6 lives in a cluster of etcd 3.5, which stays one", .timeLimit(.minutes(5)))
     func mixed() async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(.v35), [.ours, .etcd, .ours]) { $0.level = .v36 }
         for seat in 0..<3 {

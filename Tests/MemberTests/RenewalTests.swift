@@ -7,7 +7,7 @@ import Testing
 @Suite("Renewals of leases", .serialized, .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct RenewalTests {
     @Test(
-        "Many more at once through a follower than it has connections to the leader are all answered", .timeLimit(.minutes(2)))
+        "Many more at once through a follower than it has connections to the leader are all answered", .timeLimit(.minutes(5)))
     func crowd() async throws {
         let cluster = try await MixedCluster(EtcdBinary.find(try #require(EtcdVersion.enabled.last)), [.ours, .ours, .ours])
         let follower = cluster.seats[(try await cluster.leader() + 1) % 3].etcd.clientURL

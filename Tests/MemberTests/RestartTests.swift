@@ -38,7 +38,7 @@ final class Writers: Sendable {
 @Suite("A member that is told to end", .serialized, .enabled(if: EtcdVersion.v35.isEnabled, "etcd 3.5 is not installed"))
 struct RestartTests {
     @Test(
-        "answers the puts under way, and its clients know which never were", .timeLimit(.minutes(2)),
+        "answers the puts under way, and its clients know which never were", .timeLimit(.minutes(5)),
         arguments: ["http", "https"])
     func puts(scheme: String) async throws {
         let files = try TestCertificates()
@@ -58,7 +58,7 @@ struct RestartTests {
             // More than 200 answers within 30 s are among what is tried.
             for round in 0..<5 {
                 let goal = writers.puts + (round == 0 ? 1000 : 100)
-                _ = try await poll(within: .seconds(20), "puts go on") { writers.puts > goal ? true : nil }
+                _ = try await poll("puts go on") { writers.puts > goal ? true : nil }
                 try await member.stop()
                 try await member.start()
             }

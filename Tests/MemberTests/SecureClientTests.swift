@@ -8,7 +8,7 @@ import Testing
 struct SecureClientTests {
     private func binary() throws -> EtcdBinary { try EtcdBinary.find(.v35) }
 
-    @Test("etcdctl is served with a certificate, and not without", .timeLimit(.minutes(1)))
+    @Test("etcdctl is served with a certificate, and not without", .timeLimit(.minutes(5)))
     func certificates() async throws {
         let files = try TestCertificates()
         let member = try await SecureMember(.ours, self.binary(), files.flags())
@@ -22,7 +22,7 @@ struct SecureClientTests {
         try await member.stop()
     }
 
-    @Test("While users are on, a certificate's common name is the user", .timeLimit(.minutes(1)))
+    @Test("While users are on, a certificate's common name is the user", .timeLimit(.minutes(5)))
     func names() async throws {
         let files = try TestCertificates()
         for name in ["root", "alice"] { try files.issue(name) }
@@ -42,7 +42,7 @@ struct SecureClientTests {
         try await member.stop()
     }
 
-    @Test("One port serves clear text and TLS, where both are named", .timeLimit(.minutes(1)))
+    @Test("One port serves clear text and TLS, where both are named", .timeLimit(.minutes(5)))
     func both() async throws {
         let files = try TestCertificates()
         let urls = "http://127.0.0.1:PORT,https://127.0.0.1:PORT"
@@ -54,7 +54,7 @@ struct SecureClientTests {
         try await member.stop()
     }
 
-    @Test("What is not gRPC is answered over HTTP/2 as over HTTP/1", .timeLimit(.minutes(1)))
+    @Test("What is not gRPC is answered over HTTP/2 as over HTTP/1", .timeLimit(.minutes(5)))
     func plain() async throws {
         let files = try TestCertificates()
         let member = try await SecureMember(.ours, self.binary(), files.flags())
@@ -63,7 +63,7 @@ struct SecureClientTests {
             let flags = ["-s", "--max-time", "10"] + own + more + ["https://127.0.0.1:\(member.port)\(path)"]
             return try await Command.run("/usr/bin/curl", flags).text
         }
-        _ = try await poll(within: .seconds(10), "the cluster has a version") {
+        _ = try await poll("the cluster has a version") {
             try await ask("/version").contains(#""etcdcluster":"3"#) ? () : nil
         }
         // A client that offers both is given what gRPC needs.
@@ -85,7 +85,7 @@ struct SecureClientTests {
         try await member.stop()
     }
 
-    @Test("New files are used for new connections", .timeLimit(.minutes(1)))
+    @Test("New files are used for new connections", .timeLimit(.minutes(5)))
     func reload() async throws {
         let files = try TestCertificates()
         let member = try await SecureMember(.ours, self.binary(), files.flags())
@@ -97,14 +97,14 @@ struct SecureClientTests {
         try files.issue("server", by: other, isServer: true)
         try files.issue("client", by: other)
         try files.write("ca.pem", other.certificate)
-        _ = try await poll(within: .seconds(10), "the new authority counts") {
+        _ = try await poll("the new authority counts") {
             try await member.run(files.show("client"), "get", "a", "--print-value-only")
         }
         #expect(try await member.run(old, "get", "a") == nil)
         try await member.stop()
     }
 
-    @Test("A certificate made by the member itself encrypts, and checks nobody", .timeLimit(.minutes(1)))
+    @Test("A certificate made by the member itself encrypts, and checks nobody", .timeLimit(.minutes(5)))
     func automatic() async throws {
         let member = try await SecureMember(.ours, self.binary(), ["--auto-tls"])
         #expect(try await member.run(["--insecure-transport=false", "--insecure-skip-tls-verify"], "put", "a", "1") == "OK\n")

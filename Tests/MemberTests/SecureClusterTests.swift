@@ -58,7 +58,7 @@ private final class SecureCluster {
     func waitUntilServing() async throws {
         for seat in self.seats {
             let connection = self.connect(seat)
-            _ = try await poll(within: .seconds(40), "\(seat.etcd.name) serves; its log:\n\(seat.etcd.log)\(seat.log.text)") {
+            _ = try await poll("\(seat.etcd.name) serves; its log:\n\(seat.etcd.log)\(seat.log.text)") {
                 try? await connection.range(RangeRequest(key: [1]))
             }
         }
@@ -85,7 +85,7 @@ private final class SecureCluster {
 
 @Suite("Clusters with TLS for all", .serialized, .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct SecureClusterTests {
-    @Test("One of ours and one of each etcd: what is written through one is seen through all", .timeLimit(.minutes(2)))
+    @Test("One of ours and one of each etcd: what is written through one is seen through all", .timeLimit(.minutes(5)))
     func mixed() async throws {
         let binaries = try EtcdVersion.enabled.map { try EtcdBinary.find($0) }
         let cluster = try await SecureCluster([(binaries[0], .ours)] + binaries.map { ($0, .etcd) })
@@ -94,7 +94,7 @@ struct SecureClusterTests {
             try await seat.stop()
             if cluster.seats.count > 2 {
                 let other = cluster.connect(cluster.seats[(index + 1) % cluster.seats.count])
-                _ = try await poll(within: .seconds(20), "the others go on") {
+                _ = try await poll("the others go on") {
                     try? await other.put(PutRequest(key: Array("without \(index)".utf8), value: [1]))
                 }
             }
@@ -105,7 +105,7 @@ struct SecureClusterTests {
         try await cluster.stop()
     }
 
-    @Test("New certificates by a new authority take over without a restart, and a watch goes on", .timeLimit(.minutes(2)))
+    @Test("New certificates by a new authority take over without a restart, and a watch goes on", .timeLimit(.minutes(5)))
     func rotation() async throws {
         let binary = try EtcdBinary.find(try #require(EtcdVersion.enabled.last))
         let cluster = try await SecureCluster([(binary, .ours), (binary, .ours), (binary, .ours)])
@@ -126,20 +126,20 @@ struct SecureClusterTests {
         // Both are believed, then all show the new one's, then it alone is believed.
         try files.write("ca.pem", old.certificate + next.certificate)
         for url in urls {
-            try await poll(within: .seconds(10), "\(url) believes both") {
+            try await poll("\(url) believes both") {
                 try await files.isAnswered(url, showing: "new") ? () : nil
             }
         }
         try files.issue("server", by: next, isServer: true)
         try files.issue("client", by: next)
         for url in urls {
-            try await poll(within: .seconds(10), "\(url) shows the new one") {
+            try await poll("\(url) shows the new one") {
                 try await files.isAnswered(url, showing: "new", believing: next) ? () : nil
             }
         }
         try files.write("ca.pem", next.certificate)
         for url in urls {
-            try await poll(within: .seconds(10), "\(url) refuses the old one") {
+            try await poll("\(url) refuses the old one") {
                 try await files.isAnswered(url, showing: "old", believing: next) ? nil : ()
             }
         }
@@ -170,7 +170,7 @@ private final class WatchedKeys: Sendable {
     func end(_ reason: String) { self.state.withLock { $0.failure = reason } }
 
     func wait(for count: Int) async throws {
-        try await poll(within: .seconds(10), "\(count) events; the watch: \(self.failure ?? "goes on")") {
+        try await poll("\(count) events; the watch: \(self.failure ?? "goes on")") {
             self.state.withLock { $0.keys.count == count } ? () : nil
         }
     }

@@ -45,7 +45,7 @@ struct SecurePeerTests {
         }
     }
 
-    @Test("etcd's members and ours in one cluster: each takes writes, and a database is sent", .timeLimit(.minutes(2)))
+    @Test("etcd's members and ours in one cluster: each takes writes, and a database is sent", .timeLimit(.minutes(5)))
     func mixed() async throws {
         let files = try TestCertificates()
         let versions = EtcdVersion.enabled
@@ -66,7 +66,7 @@ struct SecurePeerTests {
         for seat in seats { try await seat.stop() }
     }
 
-    @Test("A cluster changes over from clear text, member by member, and serves all the while", .timeLimit(.minutes(2)))
+    @Test("A cluster changes over from clear text, member by member, and serves all the while", .timeLimit(.minutes(5)))
     func change() async throws {
         let files = try TestCertificates()
         let binary = try EtcdBinary.find(try #require(EtcdVersion.enabled.last))
@@ -90,7 +90,7 @@ struct SecurePeerTests {
         for seat in seats { try await seat.stop() }
     }
 
-    @Test("A peer with a certificate of another authority is kept out, and both logs say so", .timeLimit(.minutes(1)))
+    @Test("A peer with a certificate of another authority is kept out, and both logs say so", .timeLimit(.minutes(5)))
     func stranger() async throws {
         let (files, others) = (try TestCertificates(), try TestCertificates())
         let binary = try EtcdBinary.find(try #require(EtcdVersion.enabled.last))
@@ -102,7 +102,7 @@ struct SecurePeerTests {
         for seat in seats[..<2] { try await seat.etcd.waitUntilHealthyOnPort() }
         try await self.exchange(Array(seats[..<2]), "without it")
         #expect(Loopback.get("/health", port: odd.etcd.clientPort) != 200)
-        _ = try await poll(within: .seconds(5), "it is said") {
+        _ = try await poll("it is said") {
             let here = seats[0].log.text.contains("which is not among the trusted authorities")
             return here && odd.log.text.contains("the member") ? true : nil
         }

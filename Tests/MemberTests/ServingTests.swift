@@ -20,7 +20,7 @@ struct ServingTests {
         return try await MemberServer.start(configuration) { Issue.record("the member ended: \($0)") }
     }
 
-    @Test("etcdctl finds an etcd", arguments: EtcdVersion.enabled)
+    @Test("etcdctl finds an etcd", arguments: EtcdVersion.matrix)
     func tools(version: EtcdVersion) async throws {
         let etcd = try EtcdProcess(EtcdBinary.find(version), name: "m1", ports: Loopback.freePorts(2))
         let member = try await self.start(as: etcd)
@@ -50,7 +50,7 @@ struct ServingTests {
         try await member.stop()
     }
 
-    @Test("A directory goes from etcd to us and back, and loses nothing", arguments: EtcdVersion.enabled)
+    @Test("A directory goes from etcd to us and back, and loses nothing", arguments: EtcdVersion.matrix)
     func directories(version: EtcdVersion) async throws {
         let etcd = try EtcdProcess(
             EtcdBinary.find(version), name: "m1", ports: Loopback.freePorts(2), extra: ["--snapshot-count=15"])

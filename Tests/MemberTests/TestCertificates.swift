@@ -115,7 +115,7 @@ final class SecureMember {
             let child = try ChildProcess(binary.etcd, all, output: "\(self.directory.path)/log")
             (self.child, self.member) = (child, nil)
             let log = self.directory
-            _ = try await poll(within: .seconds(20), "etcd serves; its log:\n\(log.read("log"))") { () -> Bool? in
+            _ = try await poll("etcd serves; its log:\n\(log.read("log"))") { () -> Bool? in
                 if child.status != nil { throw TestSupportError("etcd ended; its log:\n\(log.read("log"))") }
                 return log.read("log").contains("serving client traffic") || log.read("log").contains("serving client requests")
                     ? true : nil

@@ -65,7 +65,7 @@ struct VerdictTests {
         }
     }
 
-    @Test("Who etcd lets in, and nobody else; the log says why", .timeLimit(.minutes(1)), arguments: Rule.allCases)
+    @Test("Who etcd lets in, and nobody else; the log says why", .timeLimit(.minutes(5)), arguments: Rule.allCases)
     func verdicts(rule: Rule) async throws {
         let files = try TestCertificates()
         let names = try Visitor.allCases.map { try $0.prepare(files) }
@@ -84,7 +84,7 @@ struct VerdictTests {
             #expect(verdicts == [Bool](repeating: expected.contains(visitor), count: 2), "\(visitor): etcd, ours")
             guard !verdicts[1] else { continue }
             let who = name.map { "\"\($0)\" " } ?? ""
-            _ = try await poll(within: .seconds(5), "\(visitor) is in the log:\n\(ours.log.text)") { () -> Bool? in
+            _ = try await poll("\(visitor) is in the log:\n\(ours.log.text)") { () -> Bool? in
                 let lines = ours.log.text.split(separator: "\n")
                 return lines.contains { $0.contains(who) && $0.contains(visitor.reason ?? reason) } ? true : nil
             }

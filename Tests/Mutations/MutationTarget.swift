@@ -47,7 +47,8 @@ public struct MutationTally: Sendable {
     /// The first few of what must not be.
     public var problems: [String] = []
 
-    public static let patience = Duration.seconds(5)
+    /// Only guards against a hang: a verdict takes milliseconds.
+    public static let patience = Duration.seconds(60)
 
     public init(target: String, seed: UInt64) {
         (self.target, self.seed) = (target, seed)

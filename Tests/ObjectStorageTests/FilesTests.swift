@@ -1,6 +1,7 @@
 import Backups
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import ObjectStorage
@@ -135,7 +136,7 @@ import Testing
 
     @Test("Only uploads that nobody goes on with are swept")
     func sweeps() throws {
-        let (files, now) = (try self.store.files(), SystemClock().now())
+        let (files, now) = (try self.store.files(), self.store.clock.now())
         let (old, new) = (now - .seconds(90_000), now - .seconds(80_000))
         self.store.change { state in
             for (id, key, begun) in [
@@ -153,7 +154,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func sweepsAllPages(byID: Bool) throws {
-        let (files, old) = (try self.store.files(), SystemClock().now() - .seconds(90_000))
+        let (files, old) = (try self.store.files(), self.store.clock.now() - .seconds(90_000))
         self.store.change { state in
             (state.page, state.listsUploadsByID) = (2, byID)
             for number in 10..<17 {

@@ -1,5 +1,6 @@
 import Platform
 import Synchronization
+import TestSupport
 
 @testable import ObjectStorage
 
@@ -38,7 +39,7 @@ extension StrictStore {
         }
     }
 
-    private func date(_ state: State) -> Timestamp { SystemClock().now() + state.skew }
+    private func date(_ state: State) -> Timestamp { self.clock.now() + state.skew }
 
     // MARK: - Who asks
 

@@ -1,5 +1,6 @@
 import Platform
 import Synchronization
+import TestSupport
 
 @testable import ObjectStorage
 
@@ -67,11 +68,11 @@ final class StrictStore: StoreConnection {
         var count = 0
         /// How long each request might take.
         var limits: [Duration] = []
-        /// How long clients have waited.
-        var uptime: Duration = .zero
     }
 
     let part: Int
+    /// Shared with its clients. It advances only while the store makes one wait.
+    let clock = TestClock.skippingSleeps()
     let state = Mutex(State())
 
     var endpoint: String { "http://127.0.0.1:9" }
@@ -103,7 +104,7 @@ final class StrictStore: StoreConnection {
             _ = self.answer(request, call.body ?? [])
             throw StoreSilence("not within 10 seconds")
         case .hang:
-            self.change { $0.uptime += call.limit }
+            self.clock.advance(by: call.limit)
             throw StoreSilence("not within \(call.limit)")
         case .status(let status, let code, let after):
             answer = StrictAnswer(status, code)
@@ -120,7 +121,7 @@ final class StrictStore: StoreConnection {
         return StoreReply(status: answer.status, headers: answer.headers, body: answer.body)
     }
 
-    var now: Timestamp { SystemClock().now() + self.state.withLock { $0.skew } }
+    var now: Timestamp { self.clock.now() + self.state.withLock { $0.skew } }
 }
 
 /// A request as it arrived.

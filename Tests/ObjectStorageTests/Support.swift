@@ -15,19 +15,10 @@ extension StrictStore {
         change(&place)
         let environment = environment ?? ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "testsecret"]
         return try S3Files(
-            place, environment: environment, over: self, disk: disk, clock: StoreClock(store: self),
+            place, environment: environment, over: self, disk: disk, clock: self.clock,
             limits: StoreLimits(part: self.part)
         ) { wait in waits.all.withLock { $0.append(wait) } }
     }
-}
-
-/// The machine's time of day; but time passes only while a store lets somebody wait.
-private struct StoreClock: WallClock {
-    let store: StrictStore
-
-    func now() -> Timestamp { SystemClock().now() }
-    func uptime() -> Duration { self.store.state.withLock { $0.uptime } }
-    func sleep(for duration: Duration) async throws { self.store.change { $0.uptime += duration } }
 }
 
 final class Waits: Sendable {

@@ -5,19 +5,11 @@ import EtcdWire
 import Platform
 import Recovery
 import Synchronization
+import TestSupport
 import Testing
 import WriteAheadLog
 
 @testable import Operator
-
-/// The machine's time, but nobody waits long.
-private struct HastyClock: WallClock {
-    private let system = SystemClock()
-
-    func now() -> Timestamp { self.system.now() }
-    func uptime() -> Duration { self.system.uptime() }
-    func sleep(for duration: Duration) async throws { try await self.system.sleep(for: min(duration, .milliseconds(2))) }
-}
 
 /// The archive of a log and the watch stream of the same cluster, followed side by side as the controller does it.
 @Suite("The archive and the watch stream")
@@ -29,7 +21,7 @@ struct ArchiveWatchTests {
     /// - Parameter change: What is told otherwise than it was.
     private static func follow(
         _ change: @escaping @Sendable (inout [WatchEvent]) -> Void, inPieces: Bool = false,
-        until isDone: @escaping @Sendable (ArchiveObservation, _ asked: Int64) -> Bool
+        until isDone: @escaping @Sendable (ArchiveObservation, _ asked: Int64, _ now: Timestamp) -> Bool
     ) async throws -> ArchiveObservation? {
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/m/member")
@@ -60,7 +52,7 @@ struct ArchiveWatchTests {
                         header: ResponseHeader(revision: 9), fragment: place < events.count - 1, events: [events[place]])
                 }
         }
-        let clock = HastyClock()
+        let clock = TestClock()
         let archives = LogArchives(disk: disk, clock: clock)
         archives.begin()
         var observation: ArchiveObservation?
@@ -78,7 +70,8 @@ struct ArchiveWatchTests {
                 cluster: "orders", root: "/backups/archive", log: Self.log, endpoints: ["http://127.0.0.1:1"],
                 commit: .init(index: isWritten ? 9 : 1, at: clock.now()), maxLag: .seconds(1))
             observation = await archives.follow("orders", source, connector) ?? observation
-            if let observation, isDone(observation, asked.withLock { $0.last ?? 0 }) { break }
+            if let observation, isDone(observation, asked.withLock { $0.last ?? 0 }, clock.now()) { break }
+            clock.advance(by: .milliseconds(250))
             try await Task.sleep(for: .milliseconds(2))
         }
         await archives.end()
@@ -91,11 +84,11 @@ struct ArchiveWatchTests {
         arguments: [false, true])
     func agreement(inPieces: Bool) async throws {
         let proven = Mutex<Timestamp?>(nil)
-        let observation = try await Self.follow({ _ in }, inPieces: inPieces) { observation, asked in
+        let observation = try await Self.follow({ _ in }, inPieces: inPieces) { observation, asked, now in
             guard asked == 10, observation.position.index == 9 else { return observation.disagreement != nil }
             // Long enough for the archive to be complete until after all was told.
             let told = proven.withLock { proven in
-                proven = proven ?? SystemClock().now()
+                proven = proven ?? now
                 return proven
             }
             return observation.completeUntil.map { $0 > told ?? $0 } ?? false
@@ -119,7 +112,7 @@ struct ArchiveWatchTests {
             ),
         ]
         for (revision, lie) in lies {
-            let found = try await Self.follow(lie) { observation, _ in observation.disagreement != nil }
+            let found = try await Self.follow(lie) { observation, _, _ in observation.disagreement != nil }
             let observation = try #require(found)
             #expect(observation.disagreement?.hasPrefix("revision \(revision), which changed ") == true)
 

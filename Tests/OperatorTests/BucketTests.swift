@@ -4,6 +4,7 @@ import Domain
 import Platform
 import Recovery
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Operator
@@ -84,23 +85,23 @@ struct BucketTests {
 
     @Test("It is asked once a minute, and at once after a change of ours")
     func lifetime() async {
-        let (clock, store) = (HandClock(), CountedStore())
+        let (clock, store) = (TestClock(), CountedStore())
         let listings = RemoteListings(clock)
         func look() async -> RemoteListings.Look {
             await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in Self.listing(store.ask()) }
         }
         #expect(await look() == .init(snapshots: Self.listing(1)))
-        clock.advance(.seconds(59))
+        clock.advance(by: .seconds(59))
         #expect(await look().snapshots == Self.listing(1))
-        clock.advance(.seconds(1))
+        clock.advance(by: .seconds(1))
         #expect(await look().snapshots == Self.listing(2))
         listings.change(Self.place)
         #expect(await look().snapshots == Self.listing(3))
     }
 
     @Test("While it does not answer, nobody waits, and what it had before counts, with its age")
-    func silence() async {
-        let (clock, store) = (HandClock(), CountedStore())
+    func silence() async throws {
+        let (clock, store) = (TestClock(), CountedStore())
         let listings = RemoteListings(clock)
         let begin = clock.now()
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
@@ -112,26 +113,26 @@ struct BucketTests {
             }
         }
         #expect(await look().trouble == nil)
-        clock.advance(.seconds(60))
-        clock.wakeAll()
-        for _ in 0..<3 {
-            let seen = await look()
-            #expect(seen.snapshots == Self.listing(1) && seen.trouble?.error.code == .unavailable)
-            #expect(seen.trouble?.listedAt == begin && seen.trouble?.since == begin + .seconds(60))
+        clock.advance(by: .seconds(60))
+        await clock.endingSleeps(upTo: RemoteListings.patience) {
+            for _ in 0..<3 {
+                let seen = await look()
+                #expect(seen.snapshots == Self.listing(1) && seen.trouble?.error.code == .unavailable)
+                #expect(seen.trouble?.listedAt == begin && seen.trouble?.since == begin + .seconds(60))
+            }
         }
         #expect(store.count <= 2)
         open.finish()
-        var seen = await look()
-        while seen.trouble != nil {
-            await Task.yield()
-            seen = await look()
+        let seen = try await poll("the store responds") {
+            let seen = await look()
+            return seen.trouble == nil ? seen : nil
         }
         #expect(seen == .init(snapshots: Self.listing(2)) && store.count == 2)
     }
 
     @Test("An error is told at once, and the store is asked again some seconds later")
     func errors() async {
-        let (clock, store) = (HandClock(), CountedStore())
+        let (clock, store) = (TestClock(), CountedStore())
         let listings = RemoteListings(clock)
         let error = BackupError(.denied, "AccessDenied")
         func look() async -> RemoteListings.Look {
@@ -142,10 +143,10 @@ struct BucketTests {
         }
         let since = clock.now()
         #expect(await look() == .init(trouble: StoreTrouble(error, since: since, askedAt: since)))
-        clock.advance(.seconds(4))
+        clock.advance(by: .seconds(4))
         let again = await look().trouble
         #expect(again?.since == since && again?.askedAt == since && store.count == 1)
-        clock.advance(.seconds(1))
+        clock.advance(by: .seconds(1))
         #expect(await look() == .init(snapshots: Self.listing(2)))
     }
 
@@ -259,25 +260,6 @@ struct BucketTests {
         #expect(!failure.isFinal(at: first + .seconds(600)))
         failure.count = 3
         #expect(failure.isFinal(at: first))
-    }
-}
-
-/// A clock that is moved by hand. Whoever sleeps on it does so until it is told to wake everybody, for good.
-final class HandClock: WallClock {
-    private let passed = Mutex<Duration>(.zero)
-    private let isAwake = Atomic(false)
-
-    func now() -> Timestamp { Timestamp(seconds: 1_795_000_000) + self.uptime() }
-    func uptime() -> Duration { self.passed.withLock { $0 } }
-    func advance(_ duration: Duration) { self.passed.withLock { $0 += duration } }
-    func wakeAll() { self.isAwake.store(true, ordering: .relaxed) }
-
-    func sleep(for duration: Duration) async throws {
-        guard !self.isAwake.load(ordering: .relaxed) else { return }
-        let (never, end) = AsyncStream.makeStream(of: Void.self)
-        defer { end.finish() }
-        for await _ in never {}
-        try Task.checkCancellation()
     }
 }
 

@@ -3,20 +3,15 @@ import ClusterAPI
 import Domain
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 
 @testable import Operator
 
 @Suite("What the metrics tell of a cluster")
 struct ClusterFiguresTests {
-    private struct StoppedClock: WallClock {
-        func now() -> Timestamp { Timestamp(seconds: 1000) }
-        func uptime() -> Duration { .zero }
-        func sleep(for duration: Duration) async throws {}
-    }
-
     private let registry = MetricsRegistry()
-    private let figures = ClusterFigures(clock: StoppedClock())
+    private let figures = ClusterFigures(clock: TestClock(now: Timestamp(seconds: 1000)))
 
     init() {
         _ = ControllerMetrics(self.registry)

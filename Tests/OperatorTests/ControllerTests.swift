@@ -5,6 +5,7 @@ import EtcdWire
 import Logging
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Operator

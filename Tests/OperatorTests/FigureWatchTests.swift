@@ -3,13 +3,14 @@ import EtcdAPI
 import Platform
 import Runtimes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Operator
 
-@Suite("Members are asked for their figures", .timeLimit(.minutes(1)))
+@Suite("Members are asked for their figures", .timeLimit(.minutes(5)))
 struct FigureWatchTests {
-    private let clock = StandingClock()
+    private let clock = TestClock()
     private let place = ClusterPlace(
         name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
         engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
@@ -25,34 +26,33 @@ struct FigureWatchTests {
     /// Looks until it holds. Every look returns at once.
     private func look(
         _ watch: FigureWatch, at members: [MemberProcess], until isDone: ([String: MemberFigures]) -> Bool
-    ) async -> [String: MemberFigures] {
-        while true {
+    ) async throws -> [String: MemberFigures] {
+        try await poll(every: .milliseconds(1), "the metrics arrive") {
             let figures = watch.look(at: members, of: self.place) { _ in nil }
-            if isDone(figures) { return figures }
-            await Task.yield()
+            return isDone(figures) ? figures : nil
         }
     }
 
     @Test("Every 15 seconds, side by side; one that does not answer delays nobody, and is given up")
-    func interval() async {
+    func interval() async throws {
         let reader = ScriptedReader()
         let watch = FigureWatch(reader, self.clock)
         let members = [Self.member("m1"), Self.member("m2"), Self.member("silent")]
-        let first = await self.look(watch, at: members) { $0.count == 2 && reader.asked("silent") == 1 }
+        let first = try await self.look(watch, at: members) { $0.count == 2 && reader.asked("silent") == 1 }
         #expect(first["m1"]?.slowApplies == 1 && first["m1"]?.time == self.clock.now())
 
-        self.clock.pass(.seconds(14))
+        self.clock.advance(by: .seconds(14))
         #expect(watch.look(at: members, of: self.place) { _ in nil } == first)
-        self.clock.pass(.seconds(1))
-        let second = await self.look(watch, at: members) { $0["m1"]?.slowApplies == 2 && $0["m2"]?.slowApplies == 2 }
+        self.clock.advance(by: .seconds(1))
+        let second = try await self.look(watch, at: members) { $0["m1"]?.slowApplies == 2 && $0["m2"]?.slowApplies == 2 }
         #expect(second["silent"] == nil)
         #expect(reader.asked("m1") == 2)
         // While a question is out no other goes there. Its time ends.
-        while reader.state.withLock({ $0.givenUp }) == 0 {
-            self.clock.pass(.seconds(5))
-            await Task.yield()
+        try await waitUntil("the request times out") {
+            self.clock.advance(by: .seconds(5))
+            return reader.state.withLock { $0.givenUp } > 0
         }
-        _ = await self.look(watch, at: members) { _ in reader.asked("silent") > 1 }
+        _ = try await self.look(watch, at: members) { _ in reader.asked("silent") > 1 }
         // Who has no place any more has no figures.
         #expect(watch.look(at: [members[0]], of: self.place) { _ in nil }.keys.sorted() == ["m1"])
     }
@@ -66,21 +66,21 @@ struct FigureWatchTests {
     }
 
     @Test("Figures keep their age when the clock is set")
-    func clockSet() async {
+    func clockSet() async throws {
         let watch = FigureWatch(ScriptedReader(), self.clock)
         let members = [Self.member("m1")]
-        let time = await self.look(watch, at: members) { !$0.isEmpty }["m1"]?.time
-        self.clock.set(by: .seconds(3600))
+        let time = try await self.look(watch, at: members) { !$0.isEmpty }["m1"]?.time
+        self.clock.shiftWallTime(by: .seconds(3600))
         #expect(watch.look(at: members, of: self.place) { _ in nil }["m1"]?.time == time.map { $0 + .seconds(3600) })
     }
 
     @Test("Members with TLS are shown what they accept")
-    func credentials() async {
+    func credentials() async throws {
         let reader = ScriptedReader()
         let shown = ClientCredentials(certificate: "c", key: "k", authorities: "a")
         let watch = FigureWatch(reader, self.clock)
         _ = watch.look(at: [Self.member("m1")], of: self.place) { $0 == "http://m1" ? shown : nil }
-        _ = await self.look(watch, at: [Self.member("m1")]) { !$0.isEmpty }
+        _ = try await self.look(watch, at: [Self.member("m1")]) { !$0.isEmpty }
         #expect(reader.state.withLock { $0.shown } == ["http://m1": shown])
     }
 }
@@ -106,33 +106,5 @@ private final class ScriptedReader: MetricsReader {
         while !Task.isCancelled { try? await Task.sleep(for: .seconds(60)) }
         self.state.withLock { $0.givenUp += 1 }
         return nil
-    }
-}
-
-/// A clock that stands until a test moves it. Who sleeps wakes when as much time has passed.
-private final class StandingClock: WallClock {
-    private struct State {
-        var (now, uptime) = (Timestamp(seconds: 1_800_000_000), Duration.zero)
-        var sleepers: [(end: Duration, source: AsyncStream<Void>.Continuation)] = []
-    }
-    private let state = Mutex(State())
-
-    func now() -> Timestamp { self.state.withLock { $0.now } }
-    func uptime() -> Duration { self.state.withLock { $0.uptime } }
-    func set(by change: Duration) { self.state.withLock { $0.now = $0.now + change } }
-
-    func pass(_ time: Duration) {
-        self.state.withLock { state in
-            (state.now, state.uptime) = (state.now + time, state.uptime + time)
-            for sleeper in state.sleepers where sleeper.end <= state.uptime { sleeper.source.finish() }
-            state.sleepers.removeAll { $0.end <= state.uptime }
-        }
-    }
-
-    func sleep(for duration: Duration) async throws {
-        let (stream, source) = AsyncStream.makeStream(of: Void.self)
-        self.state.withLock { $0.sleepers.append(($0.uptime + duration, source)) }
-        for await _ in stream {}
-        try Task.checkCancellation()
     }
 }

@@ -3,6 +3,7 @@ import EmbeddedStore
 import Logging
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 
 @testable import Operator

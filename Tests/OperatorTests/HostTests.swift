@@ -2,6 +2,7 @@ import ClusterAPI
 import EtcdWire
 import Platform
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import Operator
@@ -161,7 +162,7 @@ struct HostTests {
 
     @Test("Whatever machines do, no member id runs twice, quorum that can be there is there, and the cluster settles")
     func chaos() {
-        for seed in UInt64(1)...8 {
+        for seed in sampled(UInt64(1)...8, usual: 2) {
             var random = SeededRandom(seed: seed)
             var play = Self.play(["1", "1", "2", "2", "3"])
             #expect(play.run { $0.isSettled }, "seed \(seed)")

@@ -2,6 +2,7 @@ import ClusterAPI
 import Platform
 import Reconcile
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import Operator
@@ -15,7 +16,7 @@ struct NameTests {
 
     @Test(
         "Scheduled and final snapshots and automatic restores can be read back, however long the cluster's name",
-        arguments: 1...63)
+        arguments: isLongRun ? Array(1...63) : [1] + stride(from: 27, through: 63, by: 3))
     func lengths(length: Int) throws {
         let name = String(repeating: "n", count: length)
         var play = Play(name, replicas: 1) { spec in

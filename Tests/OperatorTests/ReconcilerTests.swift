@@ -6,27 +6,14 @@ import Logging
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Operator
 
-/// A clock that tells a second more at each look.
-private final class TickingClock: WallClock {
-    private let seconds = Mutex<Int64>(0)
-
-    func uptime() -> Duration {
-        self.seconds.withLock { seconds in
-            seconds += 1
-            return .seconds(seconds)
-        }
-    }
-
-    func now() -> Timestamp { Timestamp(seconds: 1_800_000_000) + self.uptime() }
-    func sleep(for duration: Duration) async throws {}
-}
-
 /// A model cluster whose snapshots take a while: each part goes on only once the one before it is shown.
 private final class SlowHands: Hands {
+    let clock = TestClock()
     let model = Mutex(ModelCluster(name: "orders"))
     /// What the snapshot's object said while it was taken, and the failures that are still to come.
     let seen = Mutex<[String]>([])
@@ -54,13 +41,10 @@ private final class SlowHands: Hands {
         if case .takeSnapshot(let name, _, _) = action {
             if let failure = self.failures.withLock({ $0.popLast() }) { throw failure }
             for part in 1...4 {
+                self.clock.advance(by: .seconds(1))
                 progress(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
                 let text = "streaming: \(25 * part) %"
-                while try await !self.message(of: name).hasPrefix(text) {
-                    // What is cancelled shows nothing more.
-                    try Task.checkCancellation()
-                    await Task.yield()
-                }
+                try await waitUntil("the progress is shown") { try await self.message(of: name).hasPrefix(text) }
                 let message = try await self.message(of: name)
                 self.seen.withLock { $0.append(message) }
             }
@@ -87,7 +71,7 @@ struct ReconcilerTests {
             self.objects = ObjectStore(self.store)
             self.hands = SlowHands(self.objects)
             self.reconciler = ClusterReconciler(
-                objects: self.objects, hands: self.hands, clock: TickingClock(), baseDirectory: "/",
+                objects: self.objects, hands: self.hands, clock: self.hands.clock, baseDirectory: "/",
                 requests: ClusterReconciler.listedRequests(self.objects), zones: { _ in nil }, mayAct: { true },
                 log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             var spec = EtcdClusterSpec()
@@ -102,6 +86,7 @@ struct ReconcilerTests {
         func turns(until isDone: (EtcdSnapshot?) -> Bool) async throws -> Bool {
             for _ in 0..<100 {
                 if isDone(try await self.snapshot()) { return true }
+                self.hands.clock.advance(by: .seconds(5))
                 _ = try await self.reconciler.reconcile("default", "orders")
             }
             return false
@@ -209,7 +194,7 @@ struct ReconcilerTests {
         for _ in 0..<20 { _ = try await bench.reconciler.reconcile("default", "orders") }
         let full = ObjectStore(FullStore(store: bench.store))
         let reconciler = ClusterReconciler(
-            objects: full, hands: bench.hands, clock: TickingClock(), baseDirectory: "/",
+            objects: full, hands: bench.hands, clock: bench.hands.clock, baseDirectory: "/",
             requests: ClusterReconciler.listedRequests(full), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         bench.hands.model.withLock { $0.change("orders-1") { $0.pid = nil } }
@@ -218,7 +203,7 @@ struct ReconcilerTests {
 
         // Who asks for the cluster is told.
         let kept = KeptStore(
-            FullStore(store: bench.store), prefix: ObjectKey.root, clock: TickingClock(),
+            FullStore(store: bench.store), prefix: ObjectKey.root, clock: bench.hands.clock,
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let told = ObjectReader(ToldStore(kept))
         let before = try #require(try await told.list(EtcdCluster.self).items.first)

@@ -6,6 +6,7 @@ import Platform
 import Recovery
 import Runtimes
 import Synchronization
+import TestSupport
 import Testing
 import WriteAheadLog
 
@@ -39,31 +40,20 @@ struct OneBucket: BackupStores {
     }
 }
 
-/// A clock that stands still. Who sleeps for long does so; others wait for a moment.
-private struct ShortClock: WallClock {
-    private let system = SystemClock()
-
-    func now() -> Timestamp { Timestamp(seconds: 1_795_000_000) }
-    func uptime() -> Duration { self.system.uptime() }
-    func sleep(for duration: Duration) async throws {
-        try await self.system.sleep(for: duration > .seconds(60) ? duration : min(duration, .milliseconds(50)))
-    }
-}
-
 /// A controller's machine: a member's log, the archive that follows it, and what sends that to a bucket. Nothing happens by
 /// itself.
 private final class Machine {
     static let spool = "/backups/archive"
 
     let disk = SimulatedDisk(seed: 1)
-    let clock: HandClock
+    let clock: TestClock
     private let bucket: OneBucket
     private let log: WriteAheadLog
     private(set) var follower: LogArchiveFollower
     private var sender: ArchiveSender
     private(set) var last: UInt64 = 0
 
-    init(_ bucket: OneBucket, _ clock: HandClock = HandClock()) throws {
+    init(_ bucket: OneBucket, _ clock: TestClock = TestClock(now: Timestamp(seconds: 1_795_000_000))) throws {
         (self.bucket, self.clock) = (bucket, clock)
         try self.disk.makeDirectory("/m/member")
         self.log = try WriteAheadLog.create(
@@ -140,10 +130,10 @@ struct SentArchiveTests {
         #expect(first.clusterID == "abc" && first.base.index == 0 && first.position.index == 3)
         #expect(first.failure == nil && first.lacksSince == nil && first.completeUntil == begin)
 
-        machine.clock.advance(.seconds(2))
+        machine.clock.advance(by: .seconds(2))
         #expect(await machine.look()?.completeUntil == begin + .seconds(2))
         try machine.write(through: 5)
-        machine.clock.advance(.seconds(1))
+        machine.clock.advance(by: .seconds(1))
         await machine.look()
         await machine.send()
         // An entry waits for others, but not for long.
@@ -152,7 +142,7 @@ struct SentArchiveTests {
         #expect(waiting.lacksSince == begin + .seconds(3) && waiting.spool?.position.index == 5)
         #expect(waiting.spool?.completeUntil == begin + .seconds(3))
 
-        machine.clock.advance(.seconds(3))
+        machine.clock.advance(by: .seconds(3))
         await machine.look()
         await machine.send()
         let sent = try #require(await machine.look())
@@ -167,12 +157,12 @@ struct SentArchiveTests {
         try machine.write(through: 3)
         await machine.begin()
         bucket.isAway(true)
-        machine.clock.advance(.seconds(1))
+        machine.clock.advance(by: .seconds(1))
         try machine.write(through: 9)
         await machine.look()
         let since = machine.clock.now()
         for _ in 0..<2 {
-            machine.clock.advance(.seconds(3))
+            machine.clock.advance(by: .seconds(3))
             #expect(await machine.look()?.failure == nil)
             await machine.send()
         }
@@ -220,17 +210,22 @@ struct SentArchiveTests {
 
     @Test("The end waits for a bucket for so long, and says what that lacks", arguments: [false, true])
     func ending(isAway: Bool) async throws {
+        let clock = TestClock(now: Timestamp(seconds: 1_795_000_000))
+        try await clock.endingSleeps(upTo: .seconds(60)) { try await Self.end(isAway: isAway, clock) }
+    }
+
+    private static func end(isAway: Bool, _ clock: TestClock) async throws {
         let bucket = OneBucket()
         let machine = try Machine(bucket)
         try machine.write(through: 3)
         let told = Mutex<[String]>([])
         let archives = LogArchives(
-            disk: BackupDisk(machine.disk, stores: bucket, scratch: "/scratch"), clock: ShortClock(), buckets: bucket
+            disk: BackupDisk(machine.disk, stores: bucket, scratch: "/scratch"), clock: clock, buckets: bucket
         ) { news in told.withLock { $0.append(news) } }
         archives.begin()
         func wait(_ isDone: (ArchiveObservation) -> Bool) async throws {
             while true {
-                let source = Machine.source(.init(index: machine.last, at: ShortClock().now()))
+                let source = Machine.source(.init(index: machine.last, at: clock.now()))
                 if let seen = await archives.follow("orders", source, FakeConnector()), isDone(seen) { return }
                 try await Task.sleep(for: .milliseconds(2))
             }
@@ -331,7 +326,7 @@ struct SentArchiveTests {
         try first.write(through: 9)
         await first.look()
         for _ in 0..<6 {
-            first.clock.advance(.seconds(3))
+            first.clock.advance(by: .seconds(3))
             await first.look()
             await first.send()
         }
@@ -353,7 +348,7 @@ struct SentArchiveTests {
         let before = try bucket.memory.list("")
         try machine.write(through: 9)
         for _ in 0..<4 {
-            machine.clock.advance(.seconds(3))
+            machine.clock.advance(by: .seconds(3))
             await machine.look()
             await machine.send()
         }

@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Operator
@@ -54,12 +55,6 @@ private final class Members: KeyValueClient {
     }
 }
 
-private struct HastyClock: WallClock {
-    func now() -> Timestamp { Timestamp(seconds: 1_800_000_000) }
-    func uptime() -> Duration { .zero }
-    func sleep(for duration: Duration) async throws {}
-}
-
 @Suite("Keys that come back: the writes")
 struct UndeleteWriterTests {
     private typealias Item = UndeleteWriter.Item
@@ -67,7 +62,7 @@ struct UndeleteWriterTests {
     private static func run(losing lost: Int = 0, _ body: (Members, UndeleteWriter) async throws -> Void) async throws {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let members = Members(store, losing: lost)
-        try await body(members, UndeleteWriter(client: members, clock: HastyClock()))
+        try await body(members, UndeleteWriter(client: members, clock: TestClock.skippingSleeps()))
         try await store.close()
     }
 

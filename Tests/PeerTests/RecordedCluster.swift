@@ -47,7 +47,7 @@ final class RecordedCluster {
 
     func join() async throws {
         // Refused until all members have been connected for five seconds.
-        _ = try await poll(within: .seconds(30), every: .milliseconds(500), "the third member is added") { () -> Bool? in
+        _ = try await poll(every: .milliseconds(500), "the third member is added") { () -> Bool? in
             do {
                 try await self.members[0].etcdctl("member", "add", "m2", "--peer-urls=\(self.recorders[2].url)")
                 return true
@@ -76,7 +76,7 @@ final class RecordedCluster {
         }
         // The first member may not have applied yet what another one acknowledged.
         let wanted = try count(0, isSerializable: false)
-        try await poll(within: .seconds(30), "all members are equal") {
+        try await poll("all members are equal") {
             try count(2, isSerializable: true) == wanted ? () : nil
         }
     }

@@ -61,7 +61,7 @@ final class Recorder: Sendable {
     /// Closes every connection and waits until nothing runs any more.
     func stop() async throws {
         Glibc.close(self.alarm)
-        try await poll(within: .seconds(10), "the recorder ends") { self.state.withLock { $0.hasEnded } ? () : nil }
+        try await poll("the recorder ends") { self.state.withLock { $0.hasEnded } ? () : nil }
     }
 
     private func run(_ wake: Int32) {

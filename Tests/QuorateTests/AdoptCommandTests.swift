@@ -249,7 +249,7 @@ struct AdoptCommandTests {
                 try await ControllerClient.with(address) { client in
                     try await command.run(
                         in: Context(
-                            client: client, clock: Recorder(), terminal: .none,
+                            client: client, clock: Recorder().clock, terminal: .none,
                             write: { text in texts.withLock { $0.out += text } },
                             note: { text in texts.withLock { $0.notes += text } }),
                         AdoptionSurvey(connector: etcd))

@@ -5,6 +5,7 @@ import EtcdAPI
 import Operator
 import Platform
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import quorate

@@ -36,7 +36,7 @@ struct DashboardTests {
             let recorder = Recorder()
             let command = Task { await recorder.run(["dashboard"], at: address) }
             defer { command.cancel() }
-            let url = try await poll(within: .seconds(20), "an address is printed") {
+            let url = try await poll("an address is printed") {
                 recorder.out.split(separator: "\n").first
             }
             try await body(controller, String(url))

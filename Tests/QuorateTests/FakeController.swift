@@ -4,6 +4,7 @@ internal import NIOHTTP1
 internal import NIOPosix
 internal import Platform
 internal import Synchronization
+internal import TestSupport
 
 @testable internal import quorate
 
@@ -104,30 +105,22 @@ final class FakeController: Sendable {
     }
 }
 
-/// What a command wrote, and the clock that it waited by: every wait is over at once, and after `waits` of them the task
-/// is cancelled as Ctrl-C would.
-final class Recorder: Sendable, WallClock {
-    private let texts = Mutex<(out: String, notes: String, waits: Int)>(("", "", 0))
-    private let waits: Int
+/// Runs commands and records their output. Every pause ends at once, and after `waits` of them the command is cancelled as
+/// Ctrl-C would cancel it.
+final class Recorder: Sendable {
+    private let texts = Mutex<(out: String, notes: String)>(("", ""))
+    let clock: TestClock
 
     init(waits: Int = 100) {
-        self.waits = waits
+        let count = Atomic(0)
+        self.clock = TestClock(now: Samples.now) { _ in
+            guard count.add(1, ordering: .relaxed).newValue <= waits else { throw CancellationError() }
+            return true
+        }
     }
 
     var out: String { self.texts.withLock { $0.out } }
     var notes: String { self.texts.withLock { $0.notes } }
-
-    func now() -> Timestamp { Samples.now }
-
-    func uptime() -> Duration { .milliseconds(300) * self.texts.withLock { $0.waits } }
-
-    func sleep(for duration: Duration) async throws {
-        let isOver = self.texts.withLock { texts in
-            texts.waits += 1
-            return texts.waits > self.waits
-        }
-        if isOver { throw CancellationError() }
-    }
 
     /// Runs a command line against a controller.
     func run(_ arguments: [String], at address: ServerAddress, answer: String? = nil) async -> CommandStatus {
@@ -142,7 +135,7 @@ final class Recorder: Sendable, WallClock {
             try await ControllerClient.with(address) { client in
                 try await command.run(
                     in: Context(
-                        client: client, clock: self, terminal: .none, ask: ask,
+                        client: client, clock: self.clock, terminal: .none, ask: ask,
                         write: { text in self.texts.withLock { $0.out += text } },
                         note: { text in self.texts.withLock { $0.notes += text } }))
             }

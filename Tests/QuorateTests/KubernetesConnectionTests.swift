@@ -10,7 +10,7 @@ internal import Testing
 @testable internal import quorate
 
 /// What travels between `HTTPKubernetesConnection` and an API server.
-@Suite("An API server over HTTPS", .timeLimit(.minutes(1)))
+@Suite("An API server over HTTPS", .timeLimit(.minutes(5)))
 struct KubernetesConnectionTests {
     private let disk = SimulatedDisk(seed: 1)
 

@@ -1,6 +1,7 @@
 internal import Logging
 internal import Platform
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 internal import YAML
 
@@ -8,12 +9,6 @@ internal import YAML
 
 @Suite("Log lines")
 struct LogTests {
-    private struct StoppedClock: WallClock {
-        func now() -> Timestamp { Samples.now + .milliseconds(7) }
-        func uptime() -> Duration { .zero }
-        func sleep(for duration: Duration) async throws {}
-    }
-
     private final class Lines: Sendable {
         private let lines = Mutex<[String]>([])
         func append(_ line: String) { self.lines.withLock { $0.append(line) } }
@@ -22,7 +17,9 @@ struct LogTests {
 
     private func logger(_ format: LogFormat, _ lines: Lines, level: Logger.Level = .info) -> Logger {
         Logger(label: "controller") { label in
-            LineLogHandler(label: label, level: level, format: format, clock: StoppedClock()) { lines.append($0) }
+            LineLogHandler(label: label, level: level, format: format, clock: TestClock(now: Samples.now + .milliseconds(7))) {
+                lines.append($0)
+            }
         }
     }
 

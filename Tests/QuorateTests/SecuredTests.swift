@@ -70,10 +70,10 @@ struct SecuredTests {
             #expect(try await Self.get("127.0.0.1:\(port)", client).status == .done)
             try self.other.replace(server, by: self.other.server(hosts: ["127.0.0.1"]))
             try self.other.replace(client, by: self.other.client("ann"))
-            try await poll(within: .seconds(10), "the new certificates are used") {
+            try await poll("the new certificates are used") {
                 try await Self.get("127.0.0.1:\(port)", client).status == .done ? () : nil
             }
-            try await poll(within: .seconds(10), "and shown to the store") { identity.credentials != before ? () : nil }
+            try await poll("and shown to the store") { identity.credentials != before ? () : nil }
         }
     }
 

@@ -85,9 +85,9 @@ struct ServiceManagerTests {
                 "--data-dir", "\(directory.path)/a", "--listen-client-urls", clients, "--advertise-client-urls", clients,
                 "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", "a=\(peers)",
             ], output: "\(directory.path)/log")
-        #expect(try await poll(within: .seconds(30), "the member serves") { listener.next() } == "READY=1")
+        #expect(try await poll("the member serves") { listener.next() } == "READY=1")
         child.signal(SIGTERM)
-        #expect(try await poll(within: .seconds(30), "the member ends") { child.status } == 0)
+        #expect(try await poll("the member ends") { child.status } == 0)
         #expect(listener.next() == "STOPPING=1")
     }
 }

@@ -23,7 +23,7 @@ struct TerminalTests {
         }
     }
 
-    @Test("get --watch ends with its reader, also when there is nothing to write", .timeLimit(.minutes(1)))
+    @Test("get --watch ends with its reader, also when there is nothing to write", .timeLimit(.minutes(5)))
     func watch() async {
         await #expect(processExitsWith: .signal(SIGPIPE)) {
             let reader = pipeOutput()

@@ -8,7 +8,7 @@ import Testing
 /// What clients see of real clusters, while members are killed and held still, is what the model allows.
 @Suite("Histories of real clusters", .serialized)
 struct RealHistoryTests {
-    @Test("Three members under faults are one store", arguments: EtcdVersion.enabled)
+    @Test("Three members under faults are one store", arguments: EtcdVersion.matrix)
     func faults(version: EtcdVersion) async throws {
         let members = try await EtcdProcess.startCluster(EtcdBinary.find(version), size: 3)
         let seed: UInt64 = 11
@@ -109,7 +109,7 @@ final class RunningClients: Sendable {
     /// Waits until so many more requests are answered.
     func waitForProgress(of count: Int) async throws {
         let goal = self.state.withLock { $0.answered } + count
-        try await poll(within: .seconds(60), "\(count) requests are answered") {
+        try await poll("\(count) requests are answered") {
             self.state.withLock { $0.answered } >= goal ? () : nil
         }
     }
@@ -117,7 +117,7 @@ final class RunningClients: Sendable {
     /// Ends them, and returns what they saw.
     func stop() async throws -> OperationHistory<EtcdRequest, EtcdReply> {
         self.state.withLock { $0.isOver = true }
-        try await poll(within: .seconds(30), "the clients end") { self.state.withLock { $0.running } == 0 ? () : nil }
+        try await poll("the clients end") { self.state.withLock { $0.running } == 0 ? () : nil }
         return self.state.withLock { $0.history }
     }
 

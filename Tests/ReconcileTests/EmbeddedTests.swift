@@ -3,6 +3,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 
 /// The same machinery on the store that the controller really keeps.
@@ -12,14 +13,6 @@ import Testing
         let value = try await body(store)
         try await store.close()
         return value
-    }
-
-    private static func until(_ isSo: () -> Bool) async throws {
-        let limit = ContinuousClock.now + .seconds(20)
-        while !isSo() {
-            try #require(ContinuousClock.now < limit, "not within 20 seconds")
-            try await Task.sleep(for: .milliseconds(2))
-        }
     }
 
     @Test func objectsLive() async throws {
@@ -53,7 +46,7 @@ import Testing
             for index in 0..<50 { _ = try await store.create(Note("n\(index)", "x")) }
             try await store.delete(first)
             let last = try await store.create(Note("z", "1"))
-            try await Self.until { informer.snapshot.revision >= last.modRevision }
+            try await waitUntil("the change is seen") { informer.snapshot.revision >= last.modRevision }
             #expect(informer.snapshot.objects.count == 51 && informer.snapshot.objects["/notes/a"] == nil)
             #expect(Set(changes.all).count == 52)
             runner.cancel()
@@ -76,13 +69,13 @@ import Testing
                 }
             }
             let first = contend("first")
-            try await Self.until { terms.all.count == 1 }
+            try await waitUntil("the change is seen") { terms.all.count == 1 }
             let second = contend("second")
             let fenced = ObjectStore(client, fence: terms.all[0].fence)
             var note = try await fenced.create(Note("a", "1"))
             first.cancel()
             await first.value
-            try await Self.until { terms.all.count == 2 }
+            try await waitUntil("the change is seen") { terms.all.count == 2 }
             note.text = "2"
             let late = note
             let error = await #expect(throws: ObjectStoreError.self) { try await fenced.update(late) }

@@ -2,6 +2,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 
 /// A store in memory with etcd's semantics as far as this room uses them, and faults on demand.
 final class FakeStore: KeyValueClient, WatchClient, LeaseClient, Sendable {

@@ -3,22 +3,23 @@ import EtcdWire
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct InformerTests {
     private static func informer(
-        _ fake: FakeStore, _ clock: VirtualClock, resync: Duration = .seconds(600),
+        _ fake: FakeStore, _ clock: TestClock, resync: Duration = .seconds(600),
         onChange: @escaping @Sendable (String) -> Void = { _ in }
     ) -> Informer<Note> { Informer(client: fake, clock: clock, seed: 1, resync: resync, logger: silence, onChange: onChange) }
 
     @Test func isNotFilledBeforeTheFirstList() async {
-        let (clock, changes) = (VirtualClock(), Log<String>())
+        let (clock, changes) = (TestClock(), Log<String>())
         let fake = FakeStore(clock: clock)
         fake.write("/notes/a", "a=1")
         fake.setFaults(.init(lostRequest: 1))
         let informer = Self.informer(fake, clock) { changes.append($0) }
-        let runner = Task { await informer.run() }
-        for _ in 0..<100 { await clock.advance(by: .seconds(1)) }
+        let runner = Task(executorPreference: executor) { await informer.run() }
+        for _ in 0..<100 { await clock.run(for: .seconds(1)) }
         #expect(!informer.isFilled && changes.all.isEmpty)
         fake.setFaults(.init())
         #expect(await advance(clock) { informer.isFilled })
@@ -30,10 +31,10 @@ import Testing
     }
 
     @Test func tellsOfWhatComesChangesAndGoes() async {
-        let (clock, changes) = (VirtualClock(), Log<String>())
+        let (clock, changes) = (TestClock(), Log<String>())
         let fake = FakeStore(clock: clock)
         let informer = Self.informer(fake, clock) { changes.append($0) }
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         fake.write("/notes/a", "a=1")
         fake.write("/notes/b", "b=1")
@@ -48,10 +49,10 @@ import Testing
     }
 
     @Test func whatCannotBeReadDeletesNothing() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let informer = Self.informer(fake, clock)
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         fake.write("/notes/a", "a=1")
         fake.write("/notes/a", "!")
@@ -62,7 +63,7 @@ import Testing
         let lists = fake.state.withLock { $0.ranges }
         fake.dropWatches()
         #expect(await advance(clock) { fake.state.withLock { $0.ranges } > lists })
-        await settle()
+        await executor.waitUntilIdle()
         #expect(informer.snapshot.objects.mapValues(\.text) == ["/notes/a": "1"])
         fake.write("/notes/a", "a=3")
         fake.remove("/notes/b")
@@ -73,10 +74,10 @@ import Testing
     }
 
     @Test func tellsForHowLongItHasHeardNothing() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let informer = Self.informer(fake, clock)
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         #expect(informer.lag == nil)
         fake.setFaults(.init(lostRequest: 1, droppedWatch: 1))
@@ -89,10 +90,10 @@ import Testing
     }
 
     @Test func listsAgainWhenItIsTime() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let informer = Self.informer(fake, clock, resync: .seconds(60))
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         #expect(await advance(clock, by: .seconds(1), limit: .seconds(240)) { fake.state.withLock { $0.ranges } == 3 })
         #expect(clock.uptime() >= .seconds(120))
@@ -101,15 +102,15 @@ import Testing
     }
 
     @Test func aStoreThatIsDownIsNotPressed() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let informer = Self.informer(fake, clock)
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         fake.setFaults(.init(droppedWatch: 1))
         fake.dropWatches()
         let before = fake.state.withLock { $0.watches }
-        for _ in 0..<600 { await clock.advance(by: .seconds(1)) }
+        for _ in 0..<600 { await clock.run(for: .seconds(1)) }
         let tries = fake.state.withLock { $0.watches } - before
         #expect((10...80).contains(tries), "\(tries) watches in ten minutes")
         runner.cancel()
@@ -119,7 +120,7 @@ import Testing
     /// Random writes, deletions and compactions while watches break, and responses come late or twice: in the end the
     /// informer holds what the store holds, and at no time did an object go back to what it was.
     @Test(arguments: 1...25) func followsThroughFaults(_ seed: Int) async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock, seed: UInt64(seed))
         var random = SeededRandom(seed: UInt64(seed) &* 77)
         let newest = Mutex<[String: Int64]>([:])
@@ -134,7 +135,7 @@ import Testing
             }
         }
         box.withLock { $0 = informer }
-        let runner = Task { await informer.run() }
+        let runner = Task(executorPreference: executor) { await informer.run() }
         await informer.waitUntilFilled()
         fake.setFaults(
             .init(lostRequest: 0.1, lostReply: 0.1, droppedWatch: 0.05, duplicatedResponse: 0.2, delayedResponse: 0.3))
@@ -146,7 +147,7 @@ import Testing
             case 8: fake.compactAll()
             default: fake.dropWatches()
             }
-            if random.chance(0.5) { await clock.advance(by: .milliseconds(Int.random(in: 1...400, using: &random))) }
+            if random.chance(0.5) { await clock.run(for: .milliseconds(Int.random(in: 1...400, using: &random))) }
         }
         fake.setFaults(.init())
         let want = Dictionary(

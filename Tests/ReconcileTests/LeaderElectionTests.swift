@@ -3,16 +3,17 @@ import EtcdWire
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 /// A controller that stands for election and notes its terms.
 private final class Contender: Sendable {
     let name: String
-    let clock: VirtualClock
+    let clock: TestClock
     private let terms = Mutex<[Leadership]>([])
     private let task = Mutex<Task<Void, Never>?>(nil)
 
-    init(_ name: String, _ clock: VirtualClock) { (self.name, self.clock) = (name, clock) }
+    init(_ name: String, _ clock: TestClock) { (self.name, self.clock) = (name, clock) }
 
     var isActing: Bool { self.terms.withLock { $0.last }?.isHeld(now: self.clock.uptime()) ?? false }
 
@@ -22,7 +23,7 @@ private final class Contender: Sendable {
         let election = LeaderElection(
             client: store, key: "/election", identity: self.name, ttl: .seconds(10), isAlone: isAlone, clock: self.clock,
             seed: seed, logger: silence)
-        let task = Task {
+        let task = Task(executorPreference: executor) {
             await election.run { leadership in
                 self.terms.withLock { $0.append(leadership) }
                 while !Task.isCancelled { try? await self.clock.sleep(for: .seconds(1)) }
@@ -40,13 +41,13 @@ private final class Contender: Sendable {
 
 @Suite struct LeaderElectionTests {
     @Test func anotherTakesOverAtOnceAfterAnOrderlyStop() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let (first, second) = (Contender("first", clock), Contender("second", clock))
         first.start(fake)
         #expect(await advance(clock) { first.isActing })
         second.start(fake, seed: 2)
-        for _ in 0..<100 { await clock.advance(by: .milliseconds(500)) }
+        for _ in 0..<100 { await clock.run(for: .milliseconds(500)) }
         #expect(first.isActing && !second.isActing && first.all.count == 1)
         await first.stop()
         #expect(!first.isActing)
@@ -58,7 +59,7 @@ private final class Contender: Sendable {
     }
 
     @Test func aLeaderCutOffStopsBeforeAnotherBegins() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let cut = Gate(fake)
         let (first, second) = (Contender("first", clock), Contender("second", clock))
@@ -76,7 +77,7 @@ private final class Contender: Sendable {
         #expect(!first.isActing)
         cut.open()
         for _ in 0..<200 {
-            await clock.advance(by: .milliseconds(100))
+            await clock.run(for: .milliseconds(100))
             #expect(!(first.isActing && second.isActing))
         }
         #expect(second.isActing)
@@ -85,7 +86,7 @@ private final class Contender: Sendable {
     }
 
     @Test func whoIsAloneDoesNotWaitForTheDead() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let lease = try? await fake.leaseGrant(.init(ttl: 3600)).id
         _ = try? await fake.put(.init(key: Array("/election".utf8), value: Array("dead".utf8), lease: lease ?? 0))
@@ -95,8 +96,8 @@ private final class Contender: Sendable {
         await contender.stop()
     }
 
-    @Test func theKeyTakenAwayEndsTheTermAtOnce() async {
-        let clock = VirtualClock()
+    @Test func theKeyTakenAwayEndsTheTermAtOnce() async throws {
+        let clock = TestClock()
         let fake = FakeStore(clock: clock)
         let contender = Contender("one", clock)
         contender.start(fake)
@@ -104,15 +105,15 @@ private final class Contender: Sendable {
         let first = contender.all[0]
         fake.remove("/election")
         #expect(await advance(clock, limit: .seconds(1)) { !first.isHeld(now: clock.uptime()) })
-        #expect(await advance(clock) { contender.isActing && contender.all.count == 2 })
+        try await advanceWithoutLimit(clock) { contender.isActing && contender.all.count == 2 }
         #expect(contender.all[1].fence.createRevision > first.fence.createRevision)
         await contender.stop()
     }
 
     /// Three contenders, each cut off now and then, calls and replies lost: never two act at once, and when all is
     /// well again one does.
-    @Test(arguments: 1...15) func neverTwo(_ seed: Int) async {
-        let clock = VirtualClock()
+    @Test(arguments: 1...15) func neverTwo(_ seed: Int) async throws {
+        let clock = TestClock()
         let fake = FakeStore(clock: clock, seed: UInt64(seed))
         var random = SeededRandom(seed: UInt64(seed) &* 31)
         let gates = (0..<3).map { _ in Gate(fake) }
@@ -125,18 +126,17 @@ private final class Contender: Sendable {
             if random.chance(0.02), let gate = gates.randomElement(using: &random) {
                 if random.chance(0.5) { gate.close() } else { gate.open() }
             }
-            await clock.advance(by: .milliseconds(Int.random(in: 10...300, using: &random)))
+            await clock.run(for: .milliseconds(Int.random(in: 10...300, using: &random)))
             fake.expireLeases()
             let acting = contenders.filter(\.isActing).map(\.name)
             #expect(acting.count <= 1, "seed \(seed): \(acting) act at \(clock.uptime())")
         }
         fake.setFaults(.init())
         for gate in gates { gate.open() }
-        let oneActs = await advance(clock) {
+        try await advanceWithoutLimit(clock) {
             fake.expireLeases()
             return contenders.contains(where: \.isActing)
         }
-        #expect(oneActs, "seed \(seed)")
         #expect(contenders.reduce(0) { $0 + $1.all.count } > 1, "seed \(seed): leadership never moved")
         for contender in contenders { await contender.stop() }
     }

@@ -2,6 +2,7 @@ import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Reconcile
@@ -23,14 +24,14 @@ import Testing
     }
 
     @Test func whatOthersKeepThereIsLeftAlone() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         for isShared in [false, true] {
             let store = FakeStore(clock: clock)
             if isShared { store.write("/theirs", "x") }
             for value in 0..<9 { store.write("/notes/a", "\(value)") }
             let kept = KeptStore(store, prefix: "/notes/", clock: clock, log: silence)
             await kept.tendOnce()
-            await clock.advance(by: .seconds(301))
+            await clock.run(for: .seconds(301))
             await kept.tendOnce()
             #expect(store.state.withLock { $0.compacted } == (isShared ? 0 : 10))
         }

@@ -1,6 +1,7 @@
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct WorkQueueTests {
@@ -107,11 +108,11 @@ import Testing
     }
 
     @Test func runsByKeyAndWaitsForTheRunning() async {
-        let clock = VirtualClock()
+        let clock = TestClock()
         let queue = WorkQueue(concurrency: 4, clock: clock, seed: 3)
         let active = Mutex<[String: Int]>([:])
         let finished = Log<String>()
-        let runner = Task {
+        let runner = Task(executorPreference: executor) {
             await queue.run { key in
                 active.withLock { $0[key, default: 0] += 1 }
                 #expect(active.withLock { $0[key] } == 1)
@@ -134,9 +135,9 @@ import Testing
     }
 
     @Test func cancellationEndsTheRun() async {
-        let queue = WorkQueue(clock: VirtualClock(), seed: 3)
+        let queue = WorkQueue(clock: TestClock(), seed: 3)
         let began = Log<String>()
-        let runner = Task {
+        let runner = Task(executorPreference: executor) {
             await queue.run { key in
                 began.append(key)
                 try? await Task.sleep(for: .seconds(3600))
@@ -144,7 +145,8 @@ import Testing
             }
         }
         queue.add("a")
-        while began.all.isEmpty { await Task.yield() }
+        await executor.waitUntilIdle()
+        #expect(began.all == ["a"])
         runner.cancel()
         await runner.value
         #expect(queue.runningCount == 0)

@@ -1,6 +1,7 @@
 import Backups
 import EtcdWire
 import Platform
+import TestSupport
 import Testing
 import WriteAheadLog
 
@@ -162,7 +163,7 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
     }
 
     /// The archiver is stopped after every operation on the disk, in each state that a power cut may leave.
-    @Test(arguments: [1, 2] as [UInt64]) func anArchiverThatDiesGoesOn(seed: UInt64) throws {
+    @Test(arguments: sampled([1, 2] as [UInt64])) func anArchiverThatDiesGoesOn(seed: UInt64) throws {
         #expect(try Self.problems(seed: seed) == [])
     }
 

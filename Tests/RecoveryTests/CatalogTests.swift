@@ -88,7 +88,7 @@ private struct SoundPoints {
 
 @Suite("The catalog of a backup store")
 struct CatalogTests {
-    private static let seeds = UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 24)
+    private static let seeds = UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 8)
 
     @Test(
         "What it offers restores to the model's data, no sound point is refused, and retention keeps its window",

@@ -7,7 +7,7 @@ import Testing
 @Suite(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct EmptiedBucketTests {
     /// etcd's file is sound after its last lease has gone, however far apart in time: no leaf is left that counts nothing.
-    @Test(arguments: EtcdVersion.enabled) func etcdLeavesNoEmptyLeaf(version: EtcdVersion) async throws {
+    @Test(arguments: EtcdVersion.matrix) func etcdLeavesNoEmptyLeaf(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--backend-batch-interval=20ms"])
         let gateway = Gateway(member)
         var leases: [Int64] = []

@@ -53,7 +53,7 @@ struct EngineTests {
         return contents
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aLifeOfPutsDeletesAndCompactions(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         try await member.etcdctl("put", "first", "1")
@@ -95,7 +95,7 @@ struct EngineTests {
     }
 
     /// From the stream to the manifest and back, as one made by hand.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func theStoreKeepsARealSnapshot(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         try await member.put((0..<300).map { (key: "key/\($0)", value: "\($0)") })
@@ -134,7 +134,7 @@ struct EngineTests {
 
     /// Every byte of a small snapshot, a random bit: refused by its hash; and without the hash, read or refused with a place
     /// in the file, but never the end of the process.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func everyByteMayBeWrong(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         try await member.put((0..<3).map { (key: "key/\($0)", value: "\($0)") })

@@ -4,6 +4,7 @@ import Mutations
 import Platform
 import Recovery
 import Store
+import TestSupport
 import Testing
 
 @testable import WriteAheadLog

@@ -1,6 +1,7 @@
 import Backups
 import EtcdWire
 import Platform
+import TestSupport
 import Testing
 import WriteAheadLog
 
@@ -106,15 +107,15 @@ import WriteAheadLog
         return left.isEmpty ? [] : ["seed \(seed): pieces of closed segments are left: \(left)"]
     }
 
-    @Test(arguments: 1...10 as ClosedRange<UInt64>) func oneControllerLosesNothing(seed: UInt64) throws {
+    @Test(arguments: sampled(1...10 as ClosedRange<UInt64>, usual: 3)) func oneControllerLosesNothing(seed: UInt64) throws {
         #expect(try Self.run(seed: seed, controllers: 1, faults: 0) == [])
     }
 
-    @Test(arguments: 1...30 as ClosedRange<UInt64>) func whatFailsLosesNothing(seed: UInt64) throws {
+    @Test(arguments: sampled(1...30 as ClosedRange<UInt64>, usual: 6)) func whatFailsLosesNothing(seed: UInt64) throws {
         #expect(try Self.run(seed: seed, controllers: 1, faults: 0.15) == [])
     }
 
-    @Test(arguments: 1...30 as ClosedRange<UInt64>) func twoControllersMakeOneChain(seed: UInt64) throws {
+    @Test(arguments: sampled(1...30 as ClosedRange<UInt64>, usual: 6)) func twoControllersMakeOneChain(seed: UInt64) throws {
         #expect(try Self.run(seed: seed, controllers: 2, faults: seed % 2 == 0 ? 0 : 0.1) == [])
     }
 

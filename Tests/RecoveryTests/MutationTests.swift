@@ -1,6 +1,7 @@
 import Glibc
 import Mutations
 import Platform
+import TestSupport
 import Testing
 
 /// Numbers that longer runs set.
@@ -27,6 +28,18 @@ enum Environment {
             #expect(tally.isClean, "seed \(seed): \(tally.problems.joined(separator: "\n"))")
             #expect(tally.mutations == count / 2 && tally.refused > count / 8, "seed \(seed): \(tally)")
         }
+    }
+
+    /// Runs in which the database target once reported a wrong answer.
+    @Test(
+        .enabled(if: isLongRun),
+        arguments: [
+            (3_395_045_565_730_264_991, 4_000), (9_105_506_874_586_712_815, 4_000), (3_016_835_415_306_468_518, 8_000),
+            (7_125_920_319_189_528_755, 32_000), (20_261_123, 32_000),
+        ] as [(UInt64, Int)])
+    func regressionSeeds(seed: UInt64, count: Int) throws {
+        let tally = try DatabaseTarget.run(count, seed: seed)
+        #expect(tally.isClean, "\(tally.problems.joined(separator: "\n"))")
     }
 
     /// What was once read wrongly: a sector of zeros, with a later batch behind it.

@@ -16,7 +16,7 @@ import YAML
     private static let points = Environment.number("QUORATE_POINTS") ?? 60
     private static let extra = ["--snapshot-count=1000", "--max-wals=0", "--max-snapshots=0", "--bcrypt-cost=4"]
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func twentyThousandOperations(version: EtcdVersion) async throws {
         let seed = Environment.number("QUORATE_SEED").map { UInt64($0) } ?? (version == .v34 ? 34 : 35)
         let member = try await EtcdProcess.start(EtcdBinary.find(version), extra: Self.extra)
@@ -70,7 +70,7 @@ import YAML
             let next = try EtcdProcess(
                 first.binary, name: name, ports: Loopback.freePorts(2), cluster: cluster, isJoining: true)
             // Members that joined just now must have served for some seconds.
-            try await poll(within: .seconds(30), every: .milliseconds(200), "\(name) can be added") {
+            try await poll(every: .milliseconds(200), "\(name) can be added") {
                 let body: Mapping = ["peerURLs": [.string(next.peerURL)]]
                 return try gateway.post("cluster/member/add", body).status == 200 ? () : nil
             }
@@ -84,7 +84,7 @@ import YAML
         let hash = try await first.hashKV()
         #expect(hash.revision == end.revision + 30)
         for member in members {
-            try await poll(within: .seconds(10), "\(member.name) has all") {
+            try await poll("\(member.name) has all") {
                 try await member.hashKV().revision == hash.revision ? () : nil
             }
             #expect(try await member.hashKV().hash == hash.hash, "\(member.name)")

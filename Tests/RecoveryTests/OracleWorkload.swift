@@ -98,7 +98,7 @@ struct OracleWorkload {
     /// Waits until all leases have expired that will soon.
     mutating func settle() async throws {
         let (gateway, short) = (self.gateway, self.shortLeases)
-        try await poll(within: .seconds(60), every: .milliseconds(100), "leases expire") {
+        try await poll(every: .milliseconds(100), "leases expire") {
             let leases = try gateway.call("lease/leases", [:])["leases"]?.sequence ?? []
             return leases.contains { short.contains(Gateway.number($0["ID"]) ?? 0) } ? nil : ()
         }
@@ -293,7 +293,7 @@ extension OracleWorkload {
         let id = try await self.add(second.peerURL)
         try second.start()
         let gateway = self.gateway
-        try await poll(within: .seconds(30), every: .milliseconds(50), "the learner has caught up; \(second.log)") {
+        try await poll(every: .milliseconds(50), "the learner has caught up; \(second.log)") {
             try gateway.post("cluster/member/promote", ["ID": .string(id)]).status == 200 ? () : nil
         }
         try await second.waitUntilHealthy()
@@ -315,7 +315,7 @@ extension OracleWorkload {
     private func changeMember(_ change: String, _ body: Mapping) async throws -> Node {
         let gateway = self.gateway
         // It refuses while a member has not served for some seconds.
-        return try await poll(within: .seconds(30), every: .milliseconds(200), "member \(change)") {
+        return try await poll(every: .milliseconds(200), "member \(change)") {
             for _ in 0..<3 { try gateway.put("between", change) }
             let (status, answer) = try gateway.post("cluster/member/\(change)", body)
             return status == 200 ? answer : nil

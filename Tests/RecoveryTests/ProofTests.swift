@@ -109,7 +109,7 @@ import Testing
     }
 
     /// What etcd itself answers of earlier revisions.
-    @Test(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"), arguments: EtcdVersion.enabled)
+    @Test(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"), arguments: EtcdVersion.matrix)
     func hashesAreEtcdsAtEachRevision(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         var work = Workload(member, seed: 3)

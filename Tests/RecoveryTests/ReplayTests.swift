@@ -24,7 +24,7 @@ struct ReplayTests {
     }
 
     /// Every revision that was looked at, with compactions between, from the log alone and from a snapshot and the log.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func anyRevision(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         var work = Workload(member, seed: 11)
@@ -58,7 +58,7 @@ struct ReplayTests {
     }
 
     /// Two of three members are lost with their disks: what came after the last snapshot is in the survivor's log.
-    @Test(arguments: EtcdVersion.enabled, EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix, EtcdVersion.matrix)
     func theSurvivorsLogHasAll(version: EtcdVersion, target: EtcdVersion) async throws {
         let members = try await EtcdProcess.startCluster(EtcdBinary.find(version), size: 3)
         let gateway = Gateway(members[0])
@@ -67,7 +67,7 @@ struct ReplayTests {
         for number in 0..<500 { try gateway.put("after/\(number)", "\(number)") }
         let live = try await members[0].hashKV()
         let survivor = members[2]
-        try await poll(within: .seconds(10), "the survivor has all") {
+        try await poll("the survivor has all") {
             try await survivor.hashKV().revision == live.revision ? () : nil
         }
         for member in members { member.kill() }
@@ -102,7 +102,7 @@ struct ReplayTests {
         #expect(try Self.disk.stat(out + "3") == nil)
     }
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aKeyDeletedByMistake(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         let gateway = Gateway(member)
@@ -174,7 +174,7 @@ struct ReplayTests {
     }
 
     /// A bit that flips in the log's middle, in a page, or in a snapshot is refused with its place; in the torn tail it is not.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func damageIsRefusedWithItsPlace(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         let gateway = Gateway(member)
@@ -258,7 +258,7 @@ struct ReplayTests {
     }
 
     /// A time is proven by marks, and by when files were last written to; what lies between is left out, never taken in.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func aTime(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         let gateway = Gateway(member)

@@ -32,7 +32,7 @@ enum Reborn {
 /// Restores from what real etcd left, booted by real etcd.
 @Suite(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct RestoreTests {
-    @Test(arguments: EtcdVersion.enabled, EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.enabled, EtcdVersion.matrix)
     func aSnapshotBootsAndCarriesOn(source: EtcdVersion, target: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(source))
         var work = Workload(member, seed: 7)

@@ -8,7 +8,7 @@ import Testing
 struct VerifyTests {
     private static let disk = RealDisk()
 
-    @Test(arguments: EtcdVersion.enabled, [1, 2])
+    @Test(arguments: EtcdVersion.matrix, sampled([1, 2]))
     func aRandomLife(version: EtcdVersion, seed: UInt64) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version))
         var work = Workload(member, seed: seed)

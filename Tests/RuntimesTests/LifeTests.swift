@@ -1,12 +1,13 @@
 internal import Domain
 internal import Glibc
 internal import Platform
+internal import TestSupport
 internal import Testing
 
 @testable internal import Runtimes
 
 /// Members' whole lives, with real etcd.
-@Suite("Life of members", .serialized, .timeLimit(.minutes(2)))
+@Suite("Life of members", .serialized, .timeLimit(.minutes(5)))
 struct LifeTests {
     @Test("A cluster of three starts, and is found again as it is by another runtime", arguments: TestEngine.allCases)
     func threeMembers(_ engine: TestEngine) async throws {
@@ -69,7 +70,7 @@ struct LifeTests {
             let pid = try #require(members[0].pid)
             let process = try #require(try ProcessHandle(pid))
             kill(pid, SIGKILL)
-            while !process.hasEnded { await Task.yield() }
+            try await waitUntil("the process exits") { process.hasEnded }
             // It is a zombie now, which another runtime must not take for a member that runs.
             #expect(exists(pid))
             #expect(try await machine.runtime().members(of: cluster)[0].pid == nil)

@@ -5,7 +5,7 @@ internal import Testing
 
 @testable internal import Runtimes
 
-@Suite("A member in a pod", .timeLimit(.minutes(1)))
+@Suite("A member in a pod", .timeLimit(.minutes(5)))
 struct MemberDoorsTests {
     private static func arguments(_ place: MemberPlace, _ security: MemberSecurity?, at doors: MemberDoors?) -> [String] {
         var options = options([place])

@@ -4,7 +4,7 @@ internal import Testing
 
 @testable internal import Runtimes
 
-@Suite("Logs", .timeLimit(.minutes(1)))
+@Suite("Logs", .timeLimit(.minutes(5)))
 struct MemberLogTests {
     @Test("A log is rotated under a writer that keeps it open, and no more than enough are kept")
     func rotation() async throws {

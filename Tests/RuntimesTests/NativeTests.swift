@@ -1,12 +1,13 @@
 internal import Domain
 internal import Glibc
 internal import Platform
+internal import TestSupport
 internal import Testing
 
 @testable internal import Runtimes
 
 /// What is particular to members that `quorate` itself runs.
-@Suite("Native members", .serialized, .timeLimit(.minutes(2)))
+@Suite("Native members", .serialized, .timeLimit(.minutes(5)))
 struct NativeTests {
     @Test("A member whose program was replaced or removed is found, told apart, and stopped")
     func upgraded() async throws {
@@ -55,10 +56,7 @@ struct NativeTests {
 
             /// The program is asked for its version beside the first looks.
             func installed() async throws -> InstalledProgram {
-                while true {
-                    if let installed = try await runtime.members(of: cluster)[0].installed { return installed }
-                    await Task.yield()
-                }
+                try await poll("the version is known") { try await runtime.members(of: cluster)[0].installed }
             }
             let first = try await installed()
             #expect(first.isRunning == true && first.version.hasPrefix("3.5.") && first.isOther(than: first.version) == false)

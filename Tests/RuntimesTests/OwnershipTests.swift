@@ -5,7 +5,7 @@ internal import Testing
 @testable internal import Runtimes
 
 /// Clusters that meet in one directory; no engine runs here.
-@Suite("Whose a place is", .timeLimit(.minutes(1)))
+@Suite("Whose a place is", .timeLimit(.minutes(5)))
 struct OwnershipTests {
     /// A cluster in the one directory that all of these share.
     private static func cluster(

@@ -6,7 +6,7 @@ internal import Testing
 @testable internal import Runtimes
 
 /// Places, their ports, and what is refused; no engine runs here.
-@Suite("Places", .timeLimit(.minutes(1)))
+@Suite("Places", .timeLimit(.minutes(5)))
 struct PlaceTests {
     @Test("Fifty members made at once by two controllers share no port, and keep what they were given")
     func concurrent() async throws {

@@ -4,7 +4,7 @@ internal import Testing
 @testable internal import Runtimes
 
 /// What is kept beside members for a new controller; no engine runs here.
-@Suite("Records beside members", .timeLimit(.minutes(1)))
+@Suite("Records beside members", .timeLimit(.minutes(5)))
 struct RecordTests {
     private static func cluster(_ machine: Machine, uid: String = "u1", term: Int64? = nil) -> ClusterPlace {
         var cluster = machine.cluster("orders")

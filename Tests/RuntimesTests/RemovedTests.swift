@@ -4,7 +4,7 @@ internal import Testing
 @testable internal import Runtimes
 
 /// What was moved aside; no engine runs here.
-@Suite("Data that was moved aside", .timeLimit(.minutes(1)))
+@Suite("Data that was moved aside", .timeLimit(.minutes(5)))
 struct RemovedTests {
     @Test("Names say for what and when it was moved aside")
     func names() throws {

@@ -4,7 +4,7 @@ internal import Testing
 
 @testable internal import Runtimes
 
-@Suite("Data that others write", .serialized, .timeLimit(.minutes(2)))
+@Suite("Data that others write", .serialized, .timeLimit(.minutes(5)))
 struct RestoreTests {
     private struct Interrupted: Error {}
 

@@ -5,7 +5,7 @@ internal import Testing
 
 @testable internal import Runtimes
 
-@Suite("Members that somebody else started", .timeLimit(.minutes(1)))
+@Suite("Members that somebody else started", .timeLimit(.minutes(5)))
 struct TakeOverTests {
     /// An etcd as a person starts it: by hand, with variables and flags, in a directory of its own.
     private static func startByHand(_ machine: Machine, _ ports: ClosedRange<Int>) throws -> Int32 {

@@ -13,7 +13,7 @@ import Testing
 struct DifferentialTests {
     typealias Answer = Result<Store.ApplyResponse, StoreError>
 
-    @Test(arguments: EtcdVersion.enabled, [1, 2] as [UInt64])
+    @Test(arguments: EtcdVersion.matrix, [1, 2] as [UInt64])
     func storeAnswersAsEtcdDoes(version: EtcdVersion, seed: UInt64) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))
         let connector = GRPCConnector()
@@ -32,7 +32,7 @@ struct DifferentialTests {
     }
 
     /// Orders of keys that no two share a place in, with and without limits.
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func storeSortsAsEtcdDoes(version: EtcdVersion) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))
         let connector = GRPCConnector()

@@ -17,7 +17,7 @@ struct ReplayTests {
     /// How many requests of every kind are made; more in longer runs.
     static let operations = unsafe getenv("QUORATE_REPLAY_OPERATIONS").flatMap { unsafe Int(String(cString: $0)) } ?? 800
 
-    @Test(arguments: EtcdVersion.enabled)
+    @Test(arguments: EtcdVersion.matrix)
     func logOfEtcdComesToTheSame(version: EtcdVersion) async throws {
         let seed: UInt64 = version == .v34 ? 34 : 35
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version))

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Platform
 internal import Synchronization
 
 /// A process that this one started, and ends.
@@ -50,8 +51,22 @@ public final class ChildProcess: Sendable {
         }
     }
 
-    /// Holds it still: it keeps its sockets and answers nothing.
-    public func pause() { self.signal(SIGSTOP) }
+    /// Stops it with SIGSTOP: it keeps its sockets and answers nothing. Returns when all of its threads have stopped, which on
+    /// a busy machine is well after the signal was sent.
+    public func pause() {
+        self.signal(SIGSTOP)
+        while self.status == nil, self.hasRunningThread { usleep(200) }
+    }
+
+    private var hasRunningThread: Bool {
+        let threads = (try? RealDisk().list("/proc/\(self.pid)/task")) ?? []
+        return threads.contains { thread in
+            // proc(5): the state follows the command name in parentheses.
+            let fields = TemporaryDirectory.readText("/proc/\(self.pid)/task/\(thread)/stat").split(separator: ") ").last
+            return fields?.first.map { "RSD".contains($0) } ?? false
+        }
+    }
+
     public func resume() { self.signal(SIGCONT) }
 
     public func killAndWait() {
@@ -76,7 +91,7 @@ public enum Command {
     }
 
     /// Runs a program to its end without holding up a thread.
-    public static func run(_ path: String, _ arguments: [String], timeout: Duration = .seconds(30)) async throws -> Output {
+    public static func run(_ path: String, _ arguments: [String], timeout: Duration = hangTimeout) async throws -> Output {
         let directory = try TemporaryDirectory()
         let child = try ChildProcess(path, arguments, output: directory.path + "/output")
         let status = try await poll(within: timeout, "\(path) \(arguments) ends") { child.status }
@@ -89,18 +104,5 @@ public enum Command {
         let child = try ChildProcess(path, arguments, output: directory.path + "/output")
         while child.status == nil { usleep(1000) }
         return Output(status: child.status ?? -1, text: directory.read("output"))
-    }
-}
-
-/// Asks again and again until there is an answer; throws when there is none in time.
-public func poll<Value>(
-    within limit: Duration, every interval: Duration = .milliseconds(10), _ what: @autoclosure () -> String,
-    until answer: () async throws -> Value?
-) async throws -> Value {
-    let deadline = ContinuousClock.now + limit
-    while true {
-        if let value = try await answer() { return value }
-        guard ContinuousClock.now < deadline else { throw TestSupportError("not within \(limit): \(what())") }
-        try await Task.sleep(for: interval)
     }
 }

@@ -14,6 +14,9 @@ public enum EtcdVersion: String, Sendable, CaseIterable, CustomStringConvertible
 
     /// The releases whose tests are to run.
     public static let enabled = Self.allCases.filter(\.isEnabled)
+
+    /// The versions for a test that is slow: the newest, or all in a long run.
+    public static let matrix = isLongRun ? Self.enabled : Array(Self.enabled.suffix(1))
 }
 
 /// Where an etcd release's programs are.

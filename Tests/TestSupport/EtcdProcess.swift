@@ -96,7 +96,7 @@ public final class EtcdProcess: Sendable {
     }
 
     /// Waits until it serves and its cluster has a leader.
-    public func waitUntilHealthy(within limit: Duration = .seconds(30)) async throws {
+    public func waitUntilHealthy(within limit: Duration = hangTimeout) async throws {
         try await poll(within: limit, "\(self.name) is healthy; its log:\n\(self.log)") {
             if let status = self.child.withLock({ $0?.status }) {
                 throw TestSupportError("\(self.name) ended with \(status); its log:\n\(self.log)")
@@ -113,7 +113,7 @@ public final class EtcdProcess: Sendable {
     /// Ends it in order, so that its database has all that its log has.
     public func stop() async throws {
         self.signal(15)
-        try await poll(within: .seconds(30), "\(self.name) ends; its log:\n\(self.log)") {
+        try await poll("\(self.name) ends; its log:\n\(self.log)") {
             self.child.withLock { $0 == nil || $0?.status != nil } ? () : nil
         }
     }

@@ -52,9 +52,11 @@ public final class SeaweedFS: Sendable {
     /// - Parameter write: Writes one; it may block.
     public func awaitsFiles<Written: Sendable>(_ write: @escaping @Sendable () throws -> Written) async throws {
         let thread = WorkerThread(named: "bucket")
-        try await poll(within: .seconds(60), "SeaweedFS takes files: \(self.directory.read("output").suffix(2000))") {
+        try await poll("SeaweedFS takes files: \(self.directory.read("output").suffix(2000))") {
             try await thread.run { () -> Void? in
-                guard self.process.status == nil else { throw TestSupportError("SeaweedFS ended") }
+                guard self.process.status == nil else {
+                    throw TestSupportError("SeaweedFS exited: \(self.directory.read("output").suffix(2000))")
+                }
                 return (try? write()) == nil ? nil : ()
             }
         }

@@ -206,7 +206,7 @@ import Testing
             #expect(error.code == .locked)
         }
         // Reading needs no lock. What it is just writing may look torn.
-        let survey = try await poll(within: .seconds(10), "the log is read while its member runs") {
+        let survey = try await poll("the log is read while its member runs") {
             let survey = try LogReader.survey(wal, disk: Self.disk)
             return survey.findings.isEmpty ? survey : nil
         }

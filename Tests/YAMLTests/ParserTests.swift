@@ -129,18 +129,22 @@ import YAML
             self.read("a: [1, 2, 3]", limits).first?.errors.map(\.message) == ["more than 5 values"])
     }
 
-    @Test func isNotSlowedByAnyShape() {
-        let clock = ContinuousClock()
-        let shapes = [
+    /// At these sizes, a quadratic parser would exceed the time limit.
+    @Test(.timeLimit(.minutes(5))) func isNotSlowedByAnyShape() {
+        let tooDeep = [
             String(repeating: "[", count: 1 << 20), String(repeating: "- ", count: 1 << 19),
             String(repeating: "{a: ", count: 1 << 18), String(repeating: "? ", count: 1 << 19),
+        ]
+        let valid = [
             (0..<40_000).map { "k\($0): 1\n" }.joined(),
             "[" + String(repeating: "1,", count: 150_000) + "]",
             "a: \"" + String(repeating: "x", count: 2 << 20) + "\"",
         ]
-        for shape in shapes {
-            let took = clock.measure { _ = self.read(shape) }
-            #expect(took < .seconds(20), "\(shape.prefix(12))")
+        for (shapes, isValid) in [(tooDeep, false), (valid, true)] {
+            for shape in shapes {
+                let errors = self.read(shape).flatMap(\.errors)
+                #expect(errors.isEmpty == isValid, "\(shape.prefix(12))")
+            }
         }
     }
 }

@@ -23,6 +23,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private let handler: HTTP1Handler
     private let limits: HTTPServerConfiguration.Limits
     private let connections: LoopConnections
+    private let gate: LoopGate
     private let place: RPCConnection.Place
     private let peer: String
     private let presence: Presence
@@ -37,7 +38,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     /// Of the client, while a request of its is answered.
     private var departure: Departure?
     /// Told when the client has read enough to be sent more.
-    private var waiting: [EventLoopPromise<Void>] = []
+    private var waiting: [HTTP1Writer.Continuation] = []
     /// All of the answer is written but its end.
     private var isWritten = false
     /// The answer under way is the connection's last.
@@ -51,11 +52,12 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
 
     init(
         _ handler: @escaping HTTP1Handler, limits: HTTPServerConfiguration.Limits, connections: LoopConnections,
-        place: RPCConnection.Place, peer: String, presence: Presence
+        gate: LoopGate, place: RPCConnection.Place, peer: String, presence: Presence
     ) {
         self.handler = handler
         self.limits = limits
         self.connections = connections
+        self.gate = gate
         self.place = place
         self.peer = peer
         self.presence = presence
@@ -122,10 +124,10 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.body = []
         self.departure = request.departure
         self.presence.isUsed()
-        let channel = NIOLoopBound(self, eventLoop: context.eventLoop)
+        let (channel, gate) = (NIOLoopBound(self, eventLoop: context.eventLoop), self.gate)
         self.handler(request) { response in
             // Never at once: the end of an answer lets the next request in, and thousands may have come in one go.
-            channel.eventLoop.execute { channel.value.respond(response) }
+            gate.execute { channel.value.respond(response) }
         }
     }
 
@@ -159,16 +161,16 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     }
 
     private func run(_ body: @escaping @Sendable (HTTP1Writer) async throws -> Void, _ loop: any EventLoop) {
-        let channel = NIOLoopBound(self, eventLoop: loop)
-        let writer = HTTP1Writer(loop: loop) { bytes, hasRoom in
-            loop.execute { channel.value.write(bytes, hasRoom) }
+        let (channel, gate) = (NIOLoopBound(self, eventLoop: loop), self.gate)
+        let writer = HTTP1Writer { bytes, hasRoom in
+            if !gate.execute({ channel.value.write(bytes, hasRoom) }) { hasRoom.resume(throwing: CancellationError()) }
         }
         let stream = Task {
             do {
                 try await body(writer)
-                loop.execute { channel.value.end() }
+                gate.execute { channel.value.end() }
             } catch {
-                loop.execute { channel.value.close() }
+                gate.execute { channel.value.close() }
             }
         }
         if self.isDraining { stream.cancel() }
@@ -176,16 +178,16 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     }
 
     /// Sends a part of a stream.
-    /// - Parameter hasRoom: Kept when the client has read enough to be sent more; broken when it will not be.
-    func write(_ bytes: [UInt8], _ hasRoom: EventLoopPromise<Void>) {
+    /// - Parameter hasRoom: Resumed when the client has read enough to be sent more, or with an error if it never will.
+    func write(_ bytes: [UInt8], _ hasRoom: HTTP1Writer.Continuation) {
         if self.phase == .answering {
             self.context?.writeAndFlush(
                 self.wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: bytes)))), promise: nil)
         }
         // Asked for anew: the write may have found that the client is gone.
-        guard let context = self.context, self.phase == .answering else { return hasRoom.fail(CancellationError()) }
-        if context.channel.isWritable { return hasRoom.succeed() }
-        if self.isDraining { return hasRoom.fail(CancellationError()) }
+        guard let context = self.context, self.phase == .answering else { return hasRoom.resume(throwing: CancellationError()) }
+        if context.channel.isWritable { return hasRoom.resume() }
+        if self.isDraining { return hasRoom.resume(throwing: CancellationError()) }
         self.waiting.append(hasRoom)
     }
 
@@ -193,7 +195,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         if context.channel.isWritable {
             let waiting = self.waiting
             self.waiting = []
-            for promise in waiting { promise.succeed() }
+            for writer in waiting { writer.resume() }
             if self.isWritten { self.end() }
         }
         context.fireChannelWritabilityChanged()
@@ -223,7 +225,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.stream?.cancel()
         let waiting = self.waiting
         self.waiting = []
-        for promise in waiting { promise.fail(CancellationError()) }
+        for writer in waiting { writer.resume(throwing: CancellationError()) }
         if self.phase == .idle { self.close() }
     }
 

@@ -96,7 +96,7 @@ final class LoopConnections {
         let index = Int(entry.call.connection)
         guard index < self.slots.count, self.slots[index].generation == entry.call.connectionGeneration,
             let call = self.slots[index].connection as? InnerCall
-        else { return entry.arrive() }
+        else { return entry.discard() }
         call.answer(entry, arena)
     }
 

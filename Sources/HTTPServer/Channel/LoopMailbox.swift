@@ -10,6 +10,7 @@ final class LoopMailbox: Sendable {
     }
 
     let loop: any EventLoop
+    let gate: LoopGate
     /// Only touched on the loop.
     let connections: NIOLoopBoundBox<LoopConnections>
     private let waiting = Mutex(Waiting())
@@ -20,6 +21,7 @@ final class LoopMailbox: Sendable {
     ///   - timesCalls: Whether their calls are timed.
     init(loop: any EventLoop, number: UInt32, methods: Int, timesCalls: Bool) {
         self.loop = loop
+        self.gate = LoopGate(loop)
         self.connections = NIOLoopBoundBox.makeBoxSendingValue(
             LoopConnections(number: number, methods: methods, timesCalls: timesCalls), eventLoop: loop)
     }
@@ -30,7 +32,7 @@ final class LoopMailbox: Sendable {
             defer { waiting.isScheduled = true }
             return !waiting.isScheduled
         }
-        if mustWake { self.loop.execute { self.deliver() } }
+        if mustWake { self.gate.execute { self.deliver() } }
     }
 
     private func deliver() {

@@ -135,8 +135,8 @@ final class InnerCall: LoopConnection {
     // MARK: What the handler does
 
     func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
-        // The bytes count as queued before they leave transit, so a writer never sees too much room.
-        entry.arrive { self.take(entry, arena) }
+        entry.arrive()
+        self.take(entry, arena)
         self.progressed()
     }
 
@@ -172,7 +172,7 @@ final class InnerCall: LoopConnection {
         self.counter.sends(self.route)
         self.queued += message.count
         self.caller.message(message)
-        if self.queued <= self.limits.streamLimit { self.progressed() } else { self.overrun() }
+        if self.queued > self.limits.streamLimit { self.overrun() }
     }
 
     private func overrun() {

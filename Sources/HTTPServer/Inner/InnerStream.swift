@@ -92,16 +92,17 @@ struct InnerPlace: Sendable {
 
     func begin(_ server: HTTPServer, _ request: InnerRequest, _ message: [UInt8]?, _ caller: InnerCall.Caller) {
         let (mailbox, route, box) = (self.mailbox, self.route, self.call)
-        mailbox.loop.execute {
+        let isSubmitted = mailbox.gate.execute {
             let call = InnerCall(server, mailbox.connections.value, route: route, request, caller)
             box.value = call
             call.begin(message)
         }
+        if !isSubmitted { caller.end(server.configuration.farewell) }
     }
 
     func turn(_ body: @escaping @Sendable (InnerCall) -> Void) {
         let box = self.call
-        self.mailbox.loop.execute { if let call = box.value { body(call) } }
+        self.mailbox.gate.execute { if let call = box.value { body(call) } }
     }
 
     func cancel() { self.turn { $0.cancel() } }

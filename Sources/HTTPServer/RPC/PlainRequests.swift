@@ -26,7 +26,7 @@ struct PlainRequest {
     /// Of the client, once the handler has the request.
     var departure: Departure?
     /// Told when the client has read enough to be sent more.
-    var waiting: [EventLoopPromise<Void>] = []
+    var waiting: [HTTP1Writer.Continuation] = []
 
     init(_ head: RequestHead, at now: NIODeadline) {
         self.head = head
@@ -45,7 +45,6 @@ struct PlainRequests {
 
     struct Service: Sendable {
         let handler: HTTP1Handler
-        let loop: any EventLoop
         let later: Later
     }
 
@@ -139,8 +138,8 @@ extension RPCConnection {
     private mutating func runPlain(_ key: StreamKey, _ body: @escaping @Sendable (HTTP1Writer) async throws -> Void) {
         guard let service = self.plain.service else { return }
         let later = service.later
-        let writer = HTTP1Writer(loop: service.loop) { bytes, hasRoom in
-            later({ $0.writePlain(key, bytes, hasRoom) }, { hasRoom.fail(CancellationError()) })
+        let writer = HTTP1Writer { bytes, hasRoom in
+            later({ $0.writePlain(key, bytes, hasRoom) }, { hasRoom.resume(throwing: CancellationError()) })
         }
         let task = Task {
             do {
@@ -156,15 +155,15 @@ extension RPCConnection {
     }
 
     /// Sends a part of a stream.
-    /// - Parameter hasRoom: Kept when the client has read enough to be sent more; broken when it will not be.
-    private mutating func writePlain(_ key: StreamKey, _ bytes: [UInt8], _ hasRoom: EventLoopPromise<Void>) {
-        guard self.plain.open[key]?.phase == .answering else { return hasRoom.fail(CancellationError()) }
+    /// - Parameter hasRoom: Resumed when the client has read enough to be sent more, or with an error if it never will.
+    private mutating func writePlain(_ key: StreamKey, _ bytes: [UInt8], _ hasRoom: HTTP1Writer.Continuation) {
+        guard self.plain.open[key]?.phase == .answering else { return hasRoom.resume(throwing: CancellationError()) }
         if self.http2.queued(key) == 0 { self.plain.open[key]?.since = self.http2.now }
         self.http2.send(key, body: ByteBuffer(bytes: bytes))
         if self.http2.queued(key) < self.limits.streamHighMark {
-            hasRoom.succeed()
+            hasRoom.resume()
         } else if self.plain.isDraining {
-            hasRoom.fail(CancellationError())
+            hasRoom.resume(throwing: CancellationError())
         } else {
             self.plain.open[key]?.waiting.append(hasRoom)
         }
@@ -189,20 +188,20 @@ extension RPCConnection {
     mutating func plainProgressed(_ key: StreamKey) {
         guard !self.plain.open.isEmpty, self.plain.open[key] != nil else { return }
         self.plain.open[key]?.since = self.http2.now
-        if self.http2.queued(key) <= self.limits.streamLowMark { self.releasePlain(key) { $0.succeed() } }
+        if self.http2.queued(key) <= self.limits.streamLowMark { self.releasePlain(key) { $0.resume() } }
         if self.http2.streams.slot(key) == nil { self.endPlain(key) }
     }
 
-    private mutating func releasePlain(_ key: StreamKey, _ release: (EventLoopPromise<Void>) -> Void) {
+    private mutating func releasePlain(_ key: StreamKey, _ release: (HTTP1Writer.Continuation) -> Void) {
         guard let waiting = self.plain.open[key]?.waiting, !waiting.isEmpty else { return }
         self.plain.open[key]?.waiting = []
-        for promise in waiting { release(promise) }
+        for writer in waiting { release(writer) }
     }
 
     /// A request is over, however it went.
     mutating func endPlain(_ key: StreamKey) {
         guard !self.plain.open.isEmpty else { return }
-        self.releasePlain(key) { $0.fail(CancellationError()) }
+        self.releasePlain(key) { $0.resume(throwing: CancellationError()) }
         guard let request = self.plain.open.removeValue(forKey: key) else { return }
         self.plain.held -= request.body?.count ?? 0
         request.writer?.cancel()
@@ -233,7 +232,7 @@ extension RPCConnection {
             if self.http2.streams.slot(key) == nil { self.endPlain(key) }
             guard self.plain.isDraining else { continue }
             request.writer?.cancel()
-            self.releasePlain(key) { $0.fail(CancellationError()) }
+            self.releasePlain(key) { $0.resume(throwing: CancellationError()) }
         }
     }
 }

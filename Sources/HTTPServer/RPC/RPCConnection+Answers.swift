@@ -5,8 +5,8 @@ extension RPCConnection {
     /// Carries out what a thread put into a batch.
     mutating func answer(_ entry: ReplyBatch.Entry, _ arena: ByteBuffer) {
         let key = StreamKey(slot: entry.call.slot, generation: entry.call.generation)
+        guard let slot = self.slot(key) else { return entry.discard() }
         entry.arrive()
-        guard let slot = self.slot(key) else { return }
         switch entry.kind {
         case .reply:
             guard self.calls[slot].phase == .answering else { return }

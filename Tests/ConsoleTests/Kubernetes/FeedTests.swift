@@ -3,6 +3,7 @@ import FakeKubernetes
 import Kubernetes
 import Operator
 import Reconcile
+import TestSupport
 import Testing
 import YAML
 
@@ -184,11 +185,7 @@ import YAML
         let following = Task { await pushed.follow() }
         let text = "metadata: {name: orders, namespace: default}\nspec: {replicas: 3}"
         desk.server.create(KubernetesDesk.cluster, try #require(Node.read(yaml: Array(text.utf8)).first?.root))
-        var looks = 0
-        while try await desk.cluster() == nil, looks < 100_000 {
-            looks += 1
-            await Task.yield()
-        }
+        try await waitUntil("the cluster is stored") { try await desk.cluster() != nil }
         #expect(try await desk.cluster()?.spec.replicas == 3)
         following.cancel()
         await following.value

@@ -5,6 +5,7 @@ import Kubernetes
 import Operator
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 import YAML
 

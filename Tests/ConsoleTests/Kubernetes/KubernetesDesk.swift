@@ -7,6 +7,7 @@ import Operator
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 import YAML
 
@@ -18,7 +19,8 @@ final class KubernetesDesk {
     static let snapshot = KubernetesKind("quorate.dev", "v1alpha1", "EtcdSnapshot", "etcdsnapshots")
     static let restore = KubernetesKind("quorate.dev", "v1alpha1", "EtcdRestore", "etcdrestores")
 
-    let clock = QuickClock()
+    /// Pauses end at once, except that of ``PushedStore/follow()``: tests decide when it tries again.
+    let clock = TestClock { $0 != PushedStore.pause }
     let log = LogLines()
     let server: FakeKubernetes
     private(set) var store: EmbeddedStore
@@ -37,7 +39,7 @@ final class KubernetesDesk {
     }
 
     private static func push(
-        _ store: FaultyStore, to server: FakeKubernetes, _ clock: QuickClock, _ log: LogLines
+        _ store: FaultyStore, to server: FakeKubernetes, _ clock: TestClock, _ log: LogLines
     ) -> PushedStore {
         PushedStore(
             store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", clock: clock, log: log.logger)
@@ -100,20 +102,6 @@ final class KubernetesDesk {
         var cluster = try #require(try await self.cluster())
         body(&cluster)
         _ = try await self.objects.update(cluster)
-    }
-}
-
-/// Pauses are over at once. Only that of ``PushedStore/follow()`` never ends: tests say themselves when things are mended.
-final class QuickClock: WallClock {
-    private let passed = Mutex<Duration>(.zero)
-
-    func now() -> Timestamp { Timestamp(seconds: 1_800_000_000) + self.uptime() }
-    func uptime() -> Duration { self.passed.withLock { $0 } }
-    func pass(_ time: Duration) { self.passed.withLock { $0 += time } }
-
-    func sleep(for duration: Duration) async throws {
-        guard duration == PushedStore.pause else { return self.pass(duration) }
-        try await Task.sleep(for: .seconds(3600))
     }
 }
 

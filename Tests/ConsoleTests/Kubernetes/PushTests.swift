@@ -5,6 +5,7 @@ import Kubernetes
 import Operator
 import Platform
 import Reconcile
+import TestSupport
 import Testing
 import YAML
 
@@ -45,7 +46,7 @@ import YAML
         try await desk.change { $0.status.revision = 7 }
         #expect(desk.server.requests.isEmpty)
         #expect(try await desk.cluster()?.status.revision == 7)
-        desk.clock.pass(.seconds(300))
+        desk.clock.advance(by: .seconds(300))
         try await desk.change { $0.status.revision = 8 }
         #expect(desk.known()?["status"]?["revision"]?.int == 8)
     }

@@ -4,6 +4,7 @@ import Operator
 import Platform
 import Reconcile
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Console
@@ -19,7 +20,7 @@ import Testing
         let names = (1...20).map { "orders\($0)" }
         func pass(_ time: Duration, times: Int) async throws {
             for _ in 0..<times {
-                desk.clock.pass(time)
+                desk.clock.advance(by: time)
                 for name in names { _ = try await reconciler.reconcile("default", name) }
                 await desk.pushed.mend()
             }
@@ -38,9 +39,9 @@ import Testing
 /// Clusters that are models, by name.
 private final class ModelHands: Hands {
     private let models = Mutex<[String: ModelCluster]>([:])
-    private let clock: QuickClock
+    private let clock: TestClock
 
-    init(_ clock: QuickClock) { self.clock = clock }
+    init(_ clock: TestClock) { self.clock = clock }
 
     private func change<T: Sendable>(_ name: String, _ body: (inout ModelCluster) throws -> T) rethrows -> T {
         try self.models.withLock { models in

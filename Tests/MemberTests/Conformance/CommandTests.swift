@@ -126,10 +126,10 @@ struct CommandTests {
         "role delete root", "user delete root", "auth enable",
     ]
 
-    @Test("Every command but those that change users and roles", arguments: EtcdVersion.enabled)
+    @Test("Every command but those that change users and roles", arguments: EtcdVersion.matrix)
     func commands(version: EtcdVersion) async throws { try await self.compare(Self.commands, version) }
 
-    @Test("Commands that change users and roles, and commands by users", arguments: EtcdVersion.enabled)
+    @Test("Commands that change users and roles, and commands by users", arguments: EtcdVersion.matrix)
     func commandsOfUsers(version: EtcdVersion) async throws { try await self.compare(Self.commandsOfUsers, version) }
 
     private func compare(_ commands: [String], _ version: EtcdVersion) async throws {

@@ -65,7 +65,7 @@ extension RemoteMember {
     }
 
     fileprivate func wait(for key: String, isThere: Bool = true) async throws {
-        try await poll(within: .seconds(10), "\(key) is there: \(isThere)") {
+        try await poll("\(key) is there: \(isThere)") {
             let response = try await self.call(Methods.range, RangeRequest(key: Array(key.utf8)))
             return response.kvs.isEmpty == isThere ? nil : ()
         }
@@ -158,7 +158,7 @@ struct ConcurrencyDifferentialTests {
         try await member.grant(49...50)
         let told = Told()
         func wait(_ count: Int) async throws {
-            try await poll(within: .seconds(10), "\(count) leaders are told") { told.all.count >= count ? () : nil }
+            try await poll("\(count) leaders are told") { told.all.count >= count ? () : nil }
         }
         func key(_ lease: Int64) async throws -> LeaderKey {
             let key = Array("o/\(String(lease, radix: 16))".utf8)

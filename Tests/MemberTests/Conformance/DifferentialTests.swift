@@ -104,7 +104,7 @@ struct MemberBench {
         configuration.initialCluster = [.init(name: "m1", peerURLs: configuration.listenPeerURLs)]
         change(&configuration)
         let member = try await MemberServer.start(configuration) { Issue.record("the member ended: \($0)") }
-        try await poll(within: .seconds(10), "the member is healthy") {
+        try await poll("the member is healthy") {
             Loopback.get("/health", port: ports[0]) == 200 ? () : nil
         }
         return MemberBench(member: member, directory: directory, clientURL: configuration.listenClientURLs[0])

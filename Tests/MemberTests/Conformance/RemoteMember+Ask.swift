@@ -17,7 +17,7 @@ struct MemberNames: Sendable {
 extension RemoteMember {
     /// Once the member has told the cluster where it serves.
     func names() async throws -> MemberNames {
-        try await poll(within: .seconds(10), "the member tells its URLs") {
+        try await poll("the member tells its URLs") {
             let list = try await self.call(Methods.memberList, MemberListRequest())
             guard let own = list.members.first, let client = own.clientURLs.first, let peer = own.peerURLs.first else {
                 return nil

@@ -21,7 +21,7 @@ struct ServedReleaseTests {
     @Test("Its answers over HTTP")
     func answers() async throws {
         let bench = try await MemberBench.start(["--etcd-version=3.6"])
-        try await poll(within: .seconds(10), "the cluster and the storage are of 3.6") {
+        try await poll("the cluster and the storage are of 3.6") {
             let body = try await self.ask(bench, "GET", "/version").body
             return body == #"{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0"}"# ? () : nil
         }

@@ -9,6 +9,7 @@ import Glibc
 import Logging
 import Platform
 import Runtimes
+import TestSupport
 
 @testable import Operator
 @testable import Reconcile
@@ -16,7 +17,7 @@ import Runtimes
 /// The controller, whole, with its store on a real disk, and many clusters of models whose snapshots are files.
 struct Fleet {
     let directory: String
-    let clock: FleetClock
+    let clock: TestClock
     let clusters: FleetClusters
     let store: EmbeddedStore
     let objects: ObjectStore
@@ -34,7 +35,7 @@ struct Fleet {
             throw DiskError(operation: "mkdtemp", path: parent, code: errno, reason: "no directory for the fleet")
         }
         self.directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        self.clock = FleetClock()
+        self.clock = TestClock()
         let specs = (0..<count).map { Self.spec($0, snapshots: snapshots) }
         self.clusters = FleetClusters(specs)
         let image = try await Self.image(in: "\(self.directory)/image")
@@ -90,17 +91,23 @@ struct Fleet {
     /// Waits until it holds of all clusters.
     func wait(until isSo: (EtcdCluster) -> Bool) async throws {
         while try await !self.objects.list(EtcdCluster.self).items.allSatisfy(isSo) {
-            try await self.clock.sleep(for: .milliseconds(100))
+            try await self.tick(.milliseconds(20))
         }
+    }
+
+    /// Sleeps, and moves the controller's clock by as much.
+    func tick(_ duration: Duration = .milliseconds(1)) async throws {
+        try await Task.sleep(for: duration)
+        self.clock.advance(by: duration)
     }
 
     /// Lets time jump, and waits until the controller has looked at every cluster since, and taken the snapshots that are due.
     private func pass(_ duration: Duration) async throws {
-        self.clock.jump(by: duration)
+        self.clock.advance(by: duration)
         let (now, time) = (self.clock.uptime(), self.clock.now().seconds)
         let due = Timestamp(seconds: time - time % Self.snapshotInterval)
         for cluster in self.clusters.all {
-            while cluster.lookedAt < now || cluster.snapshotAt < due { try await Task.sleep(for: .milliseconds(1)) }
+            while cluster.lookedAt < now || cluster.snapshotAt < due { try await self.tick() }
         }
     }
 
@@ -145,7 +152,7 @@ struct Fleet {
                     if error.code != .conflict { throw error }
                 }
             }
-            while cluster.acted == nil { try await Task.sleep(for: .milliseconds(1)) }
+            while cluster.acted == nil { try await self.tick() }
             times.append(((cluster.acted ?? began) - began) / .milliseconds(1))
         }
         return times.sorted()[times.count / 2]
@@ -179,9 +186,10 @@ struct FleetFigures {
         let sizes = try fleet.sizes()
         (figures.database, figures.log) = (Double(sizes.database), Double(sizes.log))
         // What the last hour left to do is done by now, and the figures of status are stored.
-        try await Task.sleep(for: .seconds(2))
+        let step = Duration.milliseconds(250)
+        for _ in 0..<8 { try await fleet.tick(step) }
         let before = self.cpuSeconds()
-        try await Task.sleep(for: rest)
+        for _ in 0..<Int(rest / step) { try await fleet.tick(step) }
         figures.cpu = (self.cpuSeconds() - before) * (.seconds(60) / rest)
         figures.memory = try self.resident()
         figures.reaction = try await fleet.reaction()

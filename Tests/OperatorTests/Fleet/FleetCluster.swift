@@ -3,6 +3,7 @@ import EtcdWire
 import Platform
 import Runtimes
 import Synchronization
+import TestSupport
 
 @testable import Operator
 
@@ -114,7 +115,7 @@ struct FleetClusters: Sendable {
 struct FleetHands: Hands {
     let clusters: FleetClusters
     let live: LiveHands
-    let clock: FleetClock
+    let clock: TestClock
 
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         self.clusters[cluster.metadata.name]?.looked(at: self.clock.uptime())

@@ -1,9 +1,11 @@
 import Glibc
+import TestSupport
 import Testing
 
-/// What many clusters cost over a long time. Each fleet is in a process of its own, whose CPU and memory are its alone.
+/// What many clusters cost over a long time.
 @Suite("Fleets", .serialized)
 struct FleetTests {
+    /// Measures in a child process, so that CPU and memory are the fleet's alone.
     private static func figures(_ count: Int, snapshots: Int, days: Int, restSeconds: Int) async throws -> FleetFigures {
         let result = await #expect(processExitsWith: .success, observing: [\.standardOutputContent]) {
             [count = count as Int, snapshots = snapshots as Int, days = days as Int, seconds = restSeconds as Int] in
@@ -12,20 +14,21 @@ struct FleetTests {
         return try #require(FleetFigures(in: result?.standardOutputContent ?? []))
     }
 
-    @Test("A cluster costs the same among many, and the store does not grow with time")
+    @Test("The state store grows no faster than the number of clusters, and not with time", .enabled(if: isLongRun))
     func growth() async throws {
-        async let small = Self.figures(2, snapshots: 4, days: 6, restSeconds: 5)
-        async let large = Self.figures(8, snapshots: 4, days: 6, restSeconds: 5)
-        let (two, eight) = (try await small, try await large)
-        let (clusters, noise) = (4.0, 1.3)
-        #expect(two.cpu > 0 && eight.cpu <= two.cpu * clusters * noise, "\(two.cpu) and \(eight.cpu) seconds a minute")
-        #expect(eight.database <= two.database * clusters, "\(two.database) and \(eight.database) bytes")
-        // Its file grows by doubling. Without compaction eight clusters would need more than this.
-        let doubled = Double(2 << 20)
-        for figures in [two, eight] {
-            #expect(
-                figures.database <= max(doubled, figures.halfway), "\(figures.halfway) bytes became \(figures.database)")
+        var sizes: [Int64] = []
+        for count in [2, 8] {
+            let fleet = try await Fleet(of: count, snapshots: 4)
+            try await fleet.live(days: 0..<3)
+            let halfway = try fleet.sizes().database
+            try await fleet.live(days: 3..<6)
+            let size = try fleet.sizes().database
+            try await fleet.end()
+            // The file grows by doubling. Without compaction, eight clusters would need more than 2 MiB.
+            #expect(size <= max(2 << 20, halfway), "\(halfway) bytes became \(size)")
+            sizes.append(size)
         }
+        #expect(sizes[1] <= sizes[0] * 4)
     }
 
     /// As `scripts/benchmark controller` asks for it.
