@@ -17,6 +17,7 @@ public final class HTTPServer: Sendable {
         var connections = 0
         var isOpen = false
         var isDown = false
+        var shutdown: Task<Void, Never>?
         /// Told when there is no connection left.
         var whenEmpty: EventLoopPromise<Void>?
     }
@@ -137,8 +138,16 @@ public final class HTTPServer: Sendable {
 
     /// Stops listening, tells every client to go elsewhere (GOAWAY), ends the streams that only their clients would end, and
     /// waits for the other calls under way. Those that are left after `grace` are ended too, and who does not read that within
-    /// half a second, or `grace` if that is less, is closed.
+    /// half a second, or `grace` if that is less, is closed. A later call waits for the first one.
     public func shutdown(grace: TimeAmount) async {
+        await self.state.withLock { state in
+            let shutdown = state.shutdown ?? Task { await self.closeConnections(grace: grace) }
+            state.shutdown = shutdown
+            return shutdown
+        }.value
+    }
+
+    private func closeConnections(grace: TimeAmount) async {
         let listeners = self.state.withLock { state in
             state.isDown = true
             defer { state.listeners = [] }
@@ -151,14 +160,14 @@ public final class HTTPServer: Sendable {
             return state.connections == 0
         }
         if isEmpty { empty.succeed() }
-        for mailbox in self.mailboxes { mailbox.loop.execute { mailbox.connections.value.drain() } }
+        for mailbox in self.mailboxes { mailbox.gate.execute { mailbox.connections.value.drain() } }
         let loop = self.group.next()
         let timers = [
             loop.scheduleTask(in: grace) {
-                for mailbox in self.mailboxes { mailbox.loop.execute { mailbox.connections.value.endCalls() } }
+                for mailbox in self.mailboxes { mailbox.gate.execute { mailbox.connections.value.endCalls() } }
             },
             loop.scheduleTask(in: grace + min(grace, .milliseconds(500))) {
-                for mailbox in self.mailboxes { mailbox.loop.execute { mailbox.connections.value.closeAll() } }
+                for mailbox in self.mailboxes { mailbox.gate.execute { mailbox.connections.value.closeAll() } }
             },
         ]
         try? await empty.futureResult.get()

@@ -161,4 +161,15 @@ struct InnerCallTests {
             await #expect(throws: Self.farewell) { try await live.server.call("/test.Live/Echo", [], InnerRequest()) }
         }
     }
+
+    /// `LiveServer.run` shuts the server down again, and then its event loops. NIO traps on work that reaches a loop after that.
+    @Test("A second shutdown leaves no work on the event loops")
+    func secondShutdown() async throws {
+        for _ in 0..<300 {
+            try await LiveServer.run { live, _ in
+                await live.server.shutdown(grace: .zero)
+                #expect(live.server.hasEnded)
+            }
+        }
+    }
 }
