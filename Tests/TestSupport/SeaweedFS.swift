@@ -34,14 +34,15 @@ public final class SeaweedFS: Sendable {
         try file.write(Array(identities.utf8), at: 0)
         try file.close()
         try RealDisk().makeDirectory("\(self.directory.path)/data")
-        // Each port is used again, 10,000 higher.
-        let ports = try Loopback.freePorts(4)
+        // The default gRPC ports are 10,000 above the others, where the members of other tests listen.
+        let ports = try Loopback.freePorts(8)
         self.port = ports[3]
         let arguments = [
             "server", "-dir", "\(self.directory.path)/data", "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1",
             "-master.port", "\(ports[0])", "-volume.port", "\(ports[1])", "-filer", "-filer.port", "\(ports[2])",
             "-s3", "-s3.port", "\(ports[3])", "-s3.config", "\(self.directory.path)/identities.json",
-            "-s3.port.iceberg", "0", "-s3.port.lance", "0",
+            "-master.port.grpc", "\(ports[4])", "-volume.port.grpc", "\(ports[5])", "-filer.port.grpc", "\(ports[6])",
+            "-s3.port.grpc", "\(ports[7])", "-s3.port.iceberg", "0", "-s3.port.lance", "0",
             // It reports home by default.
             "-master.telemetry=false", "-master.volumeSizeLimitMB", "64", "-volume.max", "500",
         ]
