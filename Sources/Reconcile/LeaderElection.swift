@@ -38,6 +38,8 @@ public final class Leadership: Sendable {
 /// The leader is whoever made the election key, which hangs on the leader's lease. The leader keeps the lease alive at a
 /// third of its time to live, and counts from before each keep-alive was sent: by its own clock it stops before the
 /// store can give the key to another. Its writes carry a ``Fence`` besides, for what may still be on its way then.
+///
+/// A controller that has its store to itself has no rival and takes no lease, so it cannot lose one under load.
 public final class LeaderElection: Sendable {
     private let client: any StoreClient
     private let key: String
@@ -100,7 +102,8 @@ public final class LeaderElection: Sendable {
     }
 
     private struct Term: Sendable {
-        var lease: Int64
+        /// Nil for a controller that is alone.
+        var lease: Int64?
         var leadership: Leadership
     }
 
@@ -118,6 +121,10 @@ public final class LeaderElection: Sendable {
                 return nil
             }
             try await self.removeDead(leader)
+        }
+        if self.isAlone {
+            guard let fence = try await self.claim(key, lease: 0) else { return nil }
+            return Term(lease: nil, leadership: Leadership(fence: fence, deadline: .seconds(Int64.max), isHeld: self.isHeld))
         }
         let asked = self.clock.uptime()
         let granted = try await self.client.leaseGrant(LeaseGrantRequest(ttl: self.ttl.components.seconds))
@@ -169,7 +176,7 @@ public final class LeaderElection: Sendable {
         self.logger.info("leads", metadata: metadata)
         await withTaskGroup { group in
             group.addTask { await lead(term.leadership) }
-            for awaitEnd in [self.keepAlive, self.awaitDeadline, self.awaitLoss] {
+            for awaitEnd in term.lease == nil ? [self.awaitLoss] : [self.keepAlive, self.awaitDeadline, self.awaitLoss] {
                 group.addTask {
                     await awaitEnd(term)
                     // After a loss nothing more may be written. After a cancellation, running work may still end in order.
@@ -181,18 +188,29 @@ public final class LeaderElection: Sendable {
         }
         term.leadership.end()
         self.logger.info("leads no more", metadata: metadata)
-        await self.revoke(term.lease)
+        guard let lease = term.lease else { return await self.removeKey(of: term.leadership.fence) }
+        await self.revoke(lease)
+    }
+
+    /// Ends a term that has no lease, so that its late writes fail. If this fails, the next campaign removes the key.
+    private func removeKey(of fence: Fence) async {
+        let removal = TxnRequest(
+            compare: [fence.compare], success: [.deleteRange(DeleteRangeRequest(key: Array(fence.key.utf8)))])
+        await uncancelled {
+            await race({ _ = try? await self.client.txn(removal) }, { try? await self.clock.sleep(for: self.ttl) })
+        }
     }
 
     /// Returns when the lease is gone.
     private func keepAlive(_ term: Term) async {
+        guard let lease = term.lease else { return }
         var failures = 0
         var wait = self.ttl / 3
         while !Task.isCancelled {
             guard (try? await self.clock.sleep(for: wait)) != nil else { return }
             let asked = self.clock.uptime()
             do throws(EtcdError) {
-                let kept = try await self.client.leaseKeepAlive(LeaseKeepAliveRequest(id: term.lease))
+                let kept = try await self.client.leaseKeepAlive(LeaseKeepAliveRequest(id: lease))
                 guard kept.ttl > 0 else { return }
                 term.leadership.extend(to: self.deadline(asked: asked, ttl: kept.ttl), now: self.clock.uptime())
                 failures = 0

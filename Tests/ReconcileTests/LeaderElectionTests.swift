@@ -96,6 +96,19 @@ private final class Contender: Sendable {
         await contender.stop()
     }
 
+    @Test func aLoneControllerKeepsItsTermHoweverLongItIsSuspended() async throws {
+        let clock = TestClock()
+        let fake = FakeStore(clock: clock)
+        let contender = Contender("alone", clock)
+        contender.start(fake, isAlone: true)
+        #expect(await advance(clock) { contender.isActing })
+        await clock.run(for: .seconds(3600))
+        #expect(contender.isActing && contender.all.count == 1)
+        #expect(try await fake.range(.init(key: Array("/election".utf8))).kvs.map(\.lease) == [0])
+        await contender.stop()
+        #expect(try await fake.range(.init(key: Array("/election".utf8))).kvs.isEmpty)
+    }
+
     @Test func theKeyTakenAwayEndsTheTermAtOnce() async throws {
         let clock = TestClock()
         let fake = FakeStore(clock: clock)
