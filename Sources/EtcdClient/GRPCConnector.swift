@@ -1,4 +1,5 @@
 public import EtcdAPI
+internal import EtcdWire
 internal import Synchronization
 
 /// Opens connections to real clusters, over gRPC. Connections to the same endpoint share one HTTP/2 connection.
@@ -79,7 +80,7 @@ public final class GRPCConnector: EtcdConnector {
         let channel = self.state.withLock { state -> MemberChannel? in
             guard !state.isClosed else { return nil }
             if let channel = state.channels[target] { return channel }
-            let channel = MemberChannel(to: target) { [weak self] in self?.token(for: $0) }
+            let channel = MemberChannel(to: target) { [weak self] in await self?.newToken(for: $0) }
             state.channels[target] = channel
             return channel
         }
@@ -87,13 +88,18 @@ public final class GRPCConnector: EtcdConnector {
         return channel
     }
 
-    /// A token that another member of the same cluster gave to the same user.
-    private func token(for channel: MemberChannel) -> String? {
+    /// A new token for the channel's user, from another member of the same cluster that has accepted that user.
+    private func newToken(for channel: MemberChannel) async -> String? {
         guard let user = channel.target.credentials?.user, !user.cluster.isEmpty else { return nil }
         let others = self.state.withLock { state in
             state.channels.values.filter { $0 !== channel && $0.target.credentials?.user == user }
         }
-        return others.lazy.compactMap(\.token).first
+        let request = AuthenticateRequest(name: user.name, password: user.password)
+        let candidates = others.filter { $0.token != nil }.sorted { $0.lastUse > $1.lastUse }
+        for other in candidates.filter({ !$0.isSuspect }) + candidates.filter(\.isSuspect) {
+            if let token = try? await other.authenticate(request) { return token }
+        }
+        return nil
     }
 
     /// A connection of its own for one stream.

@@ -6,8 +6,8 @@ internal import Synchronization
 final class MemberChannel: Sendable {
     let target: GRPCConnector.Target
     private let login: MemberLogin?
-    /// Finds a token that another member gave to the same user.
-    private let borrow: @Sendable (MemberChannel) -> String?
+    /// Gets a new token for the same user from another member.
+    private let borrow: @Sendable (MemberChannel) async -> String?
     private let state: Mutex<State>
 
     private struct State {
@@ -30,7 +30,7 @@ final class MemberChannel: Sendable {
     /// An endpoint that failed within this time is tried after the others.
     private static let suspicion = Duration.seconds(5)
 
-    init(to target: GRPCConnector.Target, borrow: @escaping @Sendable (MemberChannel) -> String? = { _ in nil }) {
+    init(to target: GRPCConnector.Target, borrow: @escaping @Sendable (MemberChannel) async -> String? = { _ in nil }) {
         self.target = target
         self.login = target.credentials?.user.map { MemberLogin($0) }
         self.borrow = borrow
@@ -209,12 +209,12 @@ extension MemberChannel {
         do {
             return try await login.pass(within: limit) { [self] request throws(EtcdError) in
                 do throws(CallFailure) {
-                    return try await self.callOnce(
-                        Methods.authenticate, request, as: nil, timeout: Self.loginTimeout, sendWithin: nil
-                    ).token
+                    return try await self.authenticate(request)
                 } catch {
-                    // A learner checks no passwords, and knows the tokens that others gave.
-                    guard error.error.message.hasSuffix("rpc not supported for learner"), let token = self.borrow(self) else {
+                    // A learner checks no passwords. It learns tokens from the log, and a snapshot contains none, so it needs
+                    // one that is issued after it has joined.
+                    guard error.error.message.hasSuffix("rpc not supported for learner"), let token = await self.borrow(self)
+                    else {
                         throw error.error
                     }
                     return token
@@ -227,6 +227,11 @@ extension MemberChannel {
             failure.isRepeatable = true
             throw failure
         }
+    }
+
+    /// Logs in, and returns a new token. The token in use stays.
+    func authenticate(_ request: AuthenticateRequest) async throws(CallFailure) -> String {
+        try await self.callOnce(Methods.authenticate, request, as: nil, timeout: Self.loginTimeout, sendWithin: nil).token
     }
 
     private static let loginTimeout = Duration.seconds(5)
