@@ -1,35 +1,61 @@
 internal import Platform
 internal import Synchronization
 
-/// The threads that stores work on. Long work has its own, so that lists do not wait for it; and so has each bucket, so that
-/// one that does not answer keeps nobody else waiting.
+/// The queues that one backup store works on. No two stores share one, so a store that hangs holds up no other. Long work has
+/// its own queues, so that listings do not wait for it.
 struct BackupThreads: Sendable {
     /// For work that must not interleave: lists, removals, and giving a snapshot its name.
-    let store: WorkerThread
+    let store = BlockingQueue(named: "backups")
     /// For receiving snapshots.
-    let writer: WorkerThread
+    let writer = BlockingQueue(named: "backups.write")
     /// For verifying large files.
-    let reader: WorkerThread
+    let reader = BlockingQueue(named: "backups.read")
 
-    private init() {
-        self.store = WorkerThread(named: "backups")
-        self.writer = WorkerThread(named: "backups.write")
-        self.reader = WorkerThread(named: "backups.read")
+    private static let all = Mutex<[String: BackupThreads]>([:])
+
+    /// - Parameter uri: Of a store's files: `file:///srv/backups`, `s3://bucket/prefix`.
+    static func of(_ uri: String) -> BackupThreads {
+        self.all.withLock { all in
+            let threads = all[uri] ?? BackupThreads()
+            all[uri] = threads
+            return threads
+        }
+    }
+}
+
+/// Runs blocking calls in order, outside the cooperative thread pool. Unlike a `WorkerThread` it has a thread only while it
+/// has work, so there can be several for each of many stores.
+final class BlockingQueue: Sendable {
+    private let name: String
+    /// The calls that wait; nil while no thread is running.
+    private let waiting = Mutex<[@Sendable () -> Void]?>(nil)
+
+    init(named name: String) { self.name = name }
+
+    func run<Value: Sendable, Failure>(
+        _ call: @escaping @Sendable () throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let result: Result<Value, Failure> = await withCheckedContinuation { continuation in
+            self.submit { continuation.resume(returning: Result { () throws(Failure) in try call() }) }
+        }
+        return try result.get()
     }
 
-    /// For all directories of this machine.
-    static let local = BackupThreads()
-    static var reader: WorkerThread { self.local.reader }
+    private func submit(_ call: @escaping @Sendable () -> Void) {
+        let needsThread = self.waiting.withLock { waiting in
+            defer { waiting = (waiting ?? []) + [call] }
+            return waiting == nil
+        }
+        guard needsThread else { return }
+        startThread(named: self.name) { while let calls = self.takeWaiting() { for call in calls { call() } } }
+    }
 
-    private static let remote = Mutex<[Substring: BackupThreads]>([:])
-
-    /// - Parameter uri: Of a store's files: `s3://bucket/prefix`.
-    static func of(_ uri: String) -> BackupThreads {
-        guard !uri.hasPrefix("file:"), let bucket = uri.split(separator: "/").dropFirst().first else { return self.local }
-        return self.remote.withLock { remote in
-            let threads = remote[bucket] ?? BackupThreads()
-            remote[bucket] = threads
-            return threads
+    /// - Returns: Nil if no call waits. The thread must exit then.
+    private func takeWaiting() -> [@Sendable () -> Void]? {
+        self.waiting.withLock { waiting in
+            let calls = waiting?.isEmpty == false ? waiting : nil
+            waiting = calls == nil ? nil : []
+            return calls
         }
     }
 }

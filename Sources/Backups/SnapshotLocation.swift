@@ -133,7 +133,7 @@ public struct SnapshotLocation: Sendable, Hashable {
     public func verified(
         _ disk: any Disk, inspect: @escaping SnapshotInspection
     ) async throws(BackupError) -> SnapshotManifest {
-        try await BackupThreads.reader.run { () throws(BackupError) in
+        try await BlockingQueue(named: "backups.read").run { () throws(BackupError) in
             try self.verify(disk, inspect)
         }
     }
