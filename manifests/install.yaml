@@ -1516,6 +1516,12 @@ spec:
                       format: int64
                       minimum: 0
                       description: The newest entry of its log.
+                    unreachable:
+                      type: boolean
+                      description: Whether its host or pod does not respond.
+                    dataDiffers:
+                      type: boolean
+                      description: Whether its data differs from that of a majority of the members.
                     unhealthySince:
                       type: string
                       format: date-time
@@ -1826,6 +1832,54 @@ spec:
                       type: string
                     description: What the steps need to know.
                 description: The one change in flight.
+              jobs:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - startedAt
+                  properties:
+                    type:
+                      type: string
+                      enum:
+                      - Snapshot
+                      - Verification
+                      - Retention
+                      - Defragmentation
+                      - Restore
+                      description: Snapshot, Verification, Retention, Defragmentation or Restore.
+                    target:
+                      type: string
+                      description: The snapshot, member or restore that the job works on.
+                    startedAt:
+                      type: string
+                      format: date-time
+                      description: When the job was started or queued.
+                    message:
+                      type: string
+                      description: The progress, for people.
+                    doneBytes:
+                      type: integer
+                      format: int64
+                      description: Bytes processed in the current phase.
+                    totalBytes:
+                      type: integer
+                      format: int64
+                      description: Bytes expected in the current phase.
+                    bytesPerSecond:
+                      type: integer
+                      format: int64
+                      description: The average rate of the current phase.
+                description: The background jobs that are running or about to start.
+              alarms:
+                type: array
+                items:
+                  type: string
+                  enum:
+                  - NOSPACE
+                  - CORRUPT
+                description: "The alarms that etcd has raised: NOSPACE or CORRUPT."
               restart:
                 type: object
                 required:
@@ -2022,6 +2076,9 @@ spec:
                     unblockedWhen:
                       type: string
                       description: What the action waits for.
+                    transient:
+                      type: boolean
+                      description: Whether the wait is expected to end without a person.
                 description: What is not done although it is due, and why.
               conditions:
                 type: array

@@ -127,7 +127,8 @@ public struct ChosenRuntime: Runtime {
     }
 
     public func release(_ cluster: ClusterPlace) async throws(RuntimeError) {
-        try await self.runtime(of: cluster).release(cluster)
+        // A runtime that this controller does not have holds nothing for it.
+        try await (try? self.runtime(of: cluster))?.release(cluster)
     }
 
     public func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord? {

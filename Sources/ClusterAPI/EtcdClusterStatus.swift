@@ -25,6 +25,10 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var tls: TLSStatus?
     /// The one change in flight, written before it is carried out.
     public var operation: OperationStatus?
+    /// The background jobs that are running or about to start.
+    public var jobs: [JobStatus] = []
+    /// The alarms that etcd has raised; empty if there are none, or they are not known.
+    public var alarms: [ClusterAlarm] = []
     /// The last order to restart members; nil where there was none.
     public var restart: RestartStatus?
     /// The last restore of this cluster; nil where there was none.
@@ -51,6 +55,12 @@ public enum ClusterPhase: String, Sendable, Hashable, CaseIterable {
     case recovering = "Recovering"
     case paused = "Paused"
     case deleting = "Deleting"
+}
+
+/// An alarm of etcd, by etcd's name for it.
+public enum ClusterAlarm: String, Sendable, Hashable, CaseIterable {
+    case noSpace = "NOSPACE"
+    case corrupt = "CORRUPT"
 }
 
 /// How a member stands, in one word.
@@ -88,6 +98,10 @@ public struct MemberStatus: Sendable, Hashable {
     public var host = ""
     public var pid: Int32?
     public var dataDirectory = ""
+    /// Whether its host or pod does not respond.
+    public var isUnreachable = false
+    /// Whether its data differs from that of a majority of the members.
+    public var hasDifferentData = false
     /// When the member became unhealthy.
     public var unhealthySince: Timestamp?
     public var errors: [String] = []
@@ -224,8 +238,11 @@ public struct BlockedAction: Sendable, Hashable {
     public var reason: String
     public var since: Timestamp
     public var unblockedWhen: String
+    /// Whether the wait is expected to end without a person. Nil in a status that an earlier version stored.
+    public var isTransient: Bool?
 
-    public init(action: String, reason: String, since: Timestamp, unblockedWhen: String) {
+    public init(action: String, reason: String, since: Timestamp, unblockedWhen: String, isTransient: Bool? = nil) {
+        self.isTransient = isTransient
         self.action = action
         self.reason = reason
         self.since = since

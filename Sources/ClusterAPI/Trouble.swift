@@ -90,18 +90,6 @@ extension EtcdCluster {
     }
 }
 
-extension BlockedAction {
-    /// Whether what it waits for comes without a person. It shows in the words alone.
-    public var goesOnByItself: Bool {
-        let words = [
-            "healthy", "tried again", "started again", "caught up", "within", "asked twice", "has proven", "it is done",
-            "replaced",
-        ]
-        return words.contains { self.unblockedWhen.contains($0) }
-    }
-
-}
-
 /// A value of a condition that a person should act on. What is not among them is no trouble, so that a condition that is added
 /// later alarms nobody.
 private struct Alarm: Sendable {
@@ -145,7 +133,7 @@ private struct Alarm: Sendable {
             "ClusterIDMismatch", .true, "Members of another cluster",
             remedy: { _, _ in "Stop writing until it is clear whose members these are: see the data directories and ports." }),
         Alarm(
-            "AlarmsActive", .true, "Data differs between members", when: { _, condition in condition.isOfCorruption },
+            "AlarmsActive", .true, "Data differs between members", when: { cluster, _ in cluster.status.hasAlarm(.corrupt) },
             remedy: { _, _ in "Replace the member that is named, then: etcdctl alarm disarm" }),
         Alarm("MemberDiffers", .true, "Data differs between members"),
         Alarm(
@@ -175,10 +163,13 @@ private struct Alarm: Sendable {
             },
             remedy: { name, _ in "See what its members say: quorate describe ec \(name)" }),
         Alarm(
-            "AlarmsActive", .true, "Database full", when: { _, condition in !condition.isOfCorruption },
+            "AlarmsActive", .true, "Database full", when: { cluster, _ in !cluster.status.hasAlarm(.corrupt) },
             remedy: { _, _ in
                 "Writes are refused until the controller has made room. If it cannot, raise spec.storage.quota."
             }),
+        Alarm(
+            "Available", .unknown, reasons: ["StatusStale"], "Status is stale",
+            remedy: { _, _ in "Check the controller's log, and the disk or hosts that have the members' data." }),
         Alarm(
             "Available", .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew },
             remedy: { _, _ in "Let the controller see the members again; until then it changes nothing." }),
@@ -283,9 +274,4 @@ private struct Alarm: Sendable {
             "AllMembersUpdated", .false, reasons: ["QuotaTooSmall", "SizeRefused", "DowngradeRefused", "UpgradeRefused"],
             "Change refused"),
     ]
-}
-
-extension Condition {
-    /// Whether it names a member whose data is not that of the others.
-    fileprivate var isOfCorruption: Bool { self.message.contains("CORRUPT") }
 }

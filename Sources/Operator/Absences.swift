@@ -28,9 +28,10 @@ public struct Absences: Sendable, Hashable {
     /// - Parameters:
     ///   - view: Nil when the cluster could not be observed: then every duration starts again from zero.
     ///   - unseen: The members that are out of sight, whatever else is known.
+    ///   - busy: A member that is not expected to respond, because it is being defragmented.
     ///   - restarts: When each member was last started.
     mutating func observe(
-        _ view: ClusterView?, unseen: [String], _ restarts: [String: ClusterMemory.Attempt], now: Timestamp
+        _ view: ClusterView?, unseen: [String], busy: String? = nil, _ restarts: [String: ClusterMemory.Attempt], now: Timestamp
     ) {
         let last = self.observedAt ?? now
         self.observedAt = now
@@ -43,14 +44,14 @@ public struct Absences: Sendable, Hashable {
         for member in unseen { self.unseen[member] = before.unseen[member].map { $0 + step } ?? .zero }
         guard let view else { return }
         if !view.isServing { self.quorum = before.quorum.map { $0 + step } ?? .zero }
-        for member in view.members {
+        for member in view.members where member.name != busy {
             // A refusal is an answer.
             if member.refusal != nil {
                 if !member.isHealthy { self.unhealthy[member.name] = .zero }
                 continue
             }
-            // Without quorum it may be this controller that is cut off.
-            let counted = view.isQuorate ? step : .zero
+            // Without quorum it may be this controller that is cut off. A member that has not joined yet cannot be healthy.
+            let counted = view.isQuorate && member.entry != nil ? step : .zero
             if !member.isHealthy { self.unhealthy[member.name] = before.unhealthy[member.name].map { $0 + counted } ?? .zero }
             guard member.response == nil else { continue }
             var silence = before.silent[member.name].map {

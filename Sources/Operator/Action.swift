@@ -36,7 +36,7 @@ public enum Action: Sendable, Hashable {
     case removeSnapshots([SnapshotManifest])
     /// Deletes data that was moved aside.
     case clearRemoved([RemovedData])
-    /// Begins to put a snapshot to the proof, beside the turns; see ``ProofObservation``.
+    /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it.
     case proveSnapshot(SnapshotManifest, VerificationSpec.Level, order: VerificationStatus.Order)
     /// Restores a target on a copy, to find out what it yields. Changes neither the cluster nor its backups.
     case resolveTarget(TargetQuestion)
@@ -67,43 +67,9 @@ public enum Action: Sendable, Hashable {
     case forget
 
     /// The kind's name, for logs, events and failures.
-    public var name: String {
-        switch self {
-        case .provision: "Provision"
-        case .takeOver: "TakeOver"
-        case .start: "Start"
-        case .stop: "Stop"
-        case .restart: "Restart"
-        case .retire: "Retire"
-        case .addLearner: "AddLearner"
-        case .promote: "Promote"
-        case .removeMember: "RemoveMember"
-        case .moveLeader: "MoveLeader"
-        case .compact: "Compact"
-        case .defragment: "Defragment"
-        case .disarmNoSpace: "DisarmNoSpace"
-        case .takeSnapshot: "TakeSnapshot"
-        case .removeSnapshots: "RemoveSnapshot"
-        case .clearRemoved: "ClearRemoved"
-        case .discardStagedData: "DiscardStagedData"
-        case .proveSnapshot: "ProveSnapshot"
-        case .resolveTarget: "ResolveTarget"
-        case .restore: "Restore"
-        case .makeAuthority: "MakeAuthority"
-        case .changeAuthority: "ChangeAuthority"
-        case .removeAuthority: "RemoveAuthority"
-        case .issueCertificates: "IssueCertificates"
-        case .updatePeerURL: "UpdatePeerURL"
-        case .enableAuthentication: "EnableAuthentication"
-        case .changeRootPassword: "ChangeRootPassword"
-        case .enableDowngrade: "EnableDowngrade"
-        case .cancelDowngrade: "CancelDowngrade"
-        case .deleteData: "DeleteData"
-        case .forget: "Forget"
-        }
-    }
+    public var name: String { self.id.kind.rawValue }
 
-    /// The key under which failures are counted: the same for each try, whatever its figures.
+    /// What `status.blocked` calls the action: the same for each attempt. For people only; see ``retryID``.
     public var retryKey: String {
         switch self {
         case .compact: self.name
@@ -231,6 +197,7 @@ public enum Outcome: Sendable, Hashable {
     case movedAside(path: String?)
     case snapshot(SnapshotManifest)
     case resolved(TargetResolution)
+    case verified(SnapshotProof)
 }
 
 /// An action that failed. It may have taken effect all the same: the next observation shows.
@@ -241,6 +208,9 @@ public struct ActionError: Error, Hashable, CustomStringConvertible {
     public static let storeAway = "StoreUnavailable"
     /// The reason when the sources of a restore no longer yield its data, so that trying again is of no use.
     public static let unrestorable = "Unrestorable"
+
+    /// The reason when a background job was cancelled because it made no progress.
+    public static let stalled = "Stalled"
 
     public var action: String
     /// One word in CamelCase: `EngineMissing`, `NoPort`, `Unreachable`.

@@ -8,17 +8,20 @@ internal import Synchronization
 
 /// Brings one cluster a step nearer to its spec each time: observes it, decides, stores what it is about to do, does it, and
 /// says when to come back. It may be killed between any two lines: what it keeps in memory, it can lose.
+///
+/// Long actions run as background jobs (see ``Action/jobKind``): a turn starts one and returns, and a later turn gets its result.
 public final class ClusterReconciler: Sendable {
-    let objects: ObjectStore
-    let hands: any Hands
-    let clock: any WallClock
-    let requests: RequestSource
+    private let objects: ObjectStore
+    private let hands: any Hands
+    private let clock: any WallClock
+    private let requests: RequestSource
     private let zones: @Sendable (String) -> ZoneRules?
     private let log: Logger
     private let events: EventRecorder
+    private let jobs: JobRunner
     private let baseDirectory: String
     /// Whether this controller may act now: false once its election lease may have ended.
-    let mayAct: @Sendable () -> Bool
+    private let mayAct: @Sendable () -> Bool
     /// What is remembered of the cluster under each key, which may have been made anew since.
     private let memories = Mutex<[String: (uid: String, memory: ClusterMemory)]>([:])
 
@@ -28,11 +31,14 @@ public final class ClusterReconciler: Sendable {
     /// - Parameters:
     ///   - baseDirectory: What relative paths of a spec are relative to, if nothing was recorded at its creation: absolute.
     ///   - zones: The rules of a time zone, by IANA name.
+    ///   - onJobCompletion: Receives the store key of a cluster whose job has ended, so that its next turn need not wait.
     public init(
         objects: ObjectStore, hands: any Hands, clock: any WallClock, baseDirectory: String,
         requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?,
-        mayAct: @escaping @Sendable () -> Bool, log: Logger
+        mayAct: @escaping @Sendable () -> Bool, log: Logger, jobExecutor: any JobExecutor = TaskJobExecutor(),
+        onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
     ) {
+        self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
         self.objects = objects
         self.events = EventRecorder(objects: objects)
         self.hands = hands
@@ -54,6 +60,7 @@ public final class ClusterReconciler: Sendable {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
         guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
             self.memories.withLock { $0[key] = nil }
+            self.jobs.cancel(Set(JobKind.allCases), of: key)
             return nil
         }
         guard !cluster.metadata.isHeldByOthers else { return nil }
@@ -62,14 +69,21 @@ public final class ClusterReconciler: Sendable {
         let stored = cluster
         let known = self.memories.withLock { $0[key] }.flatMap { $0.uid == stored.metadata.uid ? $0.memory : nil }
         var memory = known ?? ClusterMemory()
+        // Results are collected first, so that the observation shows their effects.
+        let (jobs, completed) = self.jobs.poll(cluster)
+        for job in completed {
+            await self.record(job.result, of: job.action, on: cluster, in: &memory)
+            self.remember(memory, of: cluster)
+        }
         let observed = try await self.observe(cluster)
         var requests = try await self.requests(cluster)
         let others = requests.removeOthers(than: cluster)
         let now = self.time(&memory)
         let decision = decide(
             DecisionInput(
-                cluster: cluster, requests: requests, observed: observed, memory: memory, now: now,
+                cluster: cluster, requests: requests, observed: observed, memory: memory, jobs: jobs, now: now,
                 zones: cluster.spec.zones(self.zones)))
+        self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
         onStatus(cluster, decision.memory.figures)
         do {
@@ -80,6 +94,12 @@ public final class ClusterReconciler: Sendable {
             throw error
         }
     }
+
+    /// Returns when the background jobs that are running now have ended. The next turn of each cluster gets their results.
+    public func waitForJobs() async { await self.jobs.wait() }
+
+    /// Cancels all background jobs. Call it after the last turn.
+    public func shutDown() async { await self.jobs.shutDown(grace: .seconds(5)) }
 
     /// Starts members on their own data though the store takes no writes: that needs no intent, and is always safe.
     private func startUnstored(_ decision: Decision, _ observed: ObservedCluster, on cluster: EtcdCluster) async {
@@ -149,28 +169,63 @@ public final class ClusterReconciler: Sendable {
         guard self.mayAct() else { return Draft.steadyInterval }
         cluster.status = decision.status
         // An action that is repeated because it came too early is logged once.
-        let isAgain = memory.failures[action.retryKey]?.isTooEarly(at: now) ?? false
+        let isAgain = memory.failures[action.retryID]?.isTooEarly(at: now) ?? false
         self.log.log(
             level: isAgain ? .debug : .info, "\(action.description)",
             metadata: ["cluster": "\(cluster.metadata.name)", "why": "\(decision.why)"])
+        // Their objects go first: while a snapshot is there its removal is asked for again, and nothing asks after it.
+        for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
+        if let kind = action.jobKind {
+            self.remember(memory, of: cluster)
+            self.startJob(action, as: kind, on: cluster)
+            return .milliseconds(1)
+        }
         do {
-            // Their objects go first: while a snapshot is there its removal is asked for again, and nothing asks after it.
-            for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
-            let outcome = try await self.perform(action, on: cluster)
+            let outcome = try await self.hands.perform(action, on: cluster)
             if action == .forget { return try await self.forget(cluster) }
-            let now = self.time(&memory)
-            memory.record(outcome, of: action, at: now)
-            if let event = Self.event(of: action) { await self.record(event, on: cluster) }
+            await self.record(.success(outcome), of: action, on: cluster, in: &memory)
         } catch let error as ActionError {
-            let before = memory.failures[action.retryKey]
-            memory.record(error, of: action, at: self.time(&memory))
-            await self.report(error, of: action, before: before, on: cluster)
+            await self.record(.failure(error), of: action, on: cluster, in: &memory)
         }
         self.remember(memory, of: cluster)
         return .milliseconds(1)
     }
 
+    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
+        self.jobs.start(action, as: kind, on: cluster) { [hands, mayAct] progress in
+            func failure(_ message: String) -> Result<Outcome, ActionError> {
+                .failure(ActionError(action: action.description, reason: "Other", message: message))
+            }
+            // The job may have been queued for long.
+            guard mayAct() else { return failure("this controller no longer leads") }
+            do {
+                return .success(try await hands.perform(action, on: cluster, progress: progress))
+            } catch let error as ActionError {
+                return .failure(error)
+            } catch {
+                return failure("\(error)")
+            }
+        }
+    }
+
+    /// Records the result of an action in the cluster's memory, and as an event.
+    private func record(
+        _ result: Result<Outcome, ActionError>, of action: Action, on cluster: EtcdCluster, in memory: inout ClusterMemory
+    ) async {
+        let now = self.time(&memory)
+        switch result {
+        case .success(let outcome):
+            memory.record(outcome, of: action, at: now)
+            if let event = Self.event(of: action) { await self.record(event, on: cluster) }
+        case .failure(let error):
+            let before = memory.failures[action.retryID]
+            memory.record(error, of: action, at: now)
+            await self.report(error, of: action, before: before, on: cluster)
+        }
+    }
+
     private func forget(_ cluster: EtcdCluster) async throws -> Duration? {
+        self.jobs.cancel(Set(JobKind.allCases), of: cluster.storeKey)
         // The next cluster of this name is another one: what was asked of this one is not for it.
         let unfinished = try await Self.listedRequests(self.objects.reader)(cluster)
         try await self.end(unfinished, "the cluster was deleted first")
@@ -186,10 +241,6 @@ public final class ClusterReconciler: Sendable {
     }
 
     private func remember(_ memory: ClusterMemory, of cluster: EtcdCluster) {
-        var memory = memory
-        // A failure that did not recur for two minutes no longer matters.
-        let horizon = self.time(&memory) - .seconds(120)
-        memory.failures = memory.failures.filter { $0.value.last > horizon }
         self.memories.withLock { $0[cluster.storeKey] = (cluster.metadata.uid, memory) }
     }
 
@@ -322,19 +373,6 @@ public final class ClusterReconciler: Sendable {
         default: nil
         }
     }
-
-    /// Whether to store a status. A change of meaning is stored at once, figures and wording only now and then: so a steady
-    /// cluster costs few writes.
-    static func isWorthWriting(
-        _ old: EtcdClusterStatus, _ new: EtcdClusterStatus, _ last: Timestamp?, _ now: Timestamp
-    ) -> Bool {
-        if old == new { return false }
-        if old.withoutFigures != new.withoutFigures { return true }
-        let isNews = old.words != new.words
-        let pause: Duration =
-            new.operation != nil ? .seconds(5) : isNews ? .seconds(10) : old.isOlder(than: new) ? .seconds(300) : .seconds(30)
-        return last.map { now - $0 >= pause } ?? true
-    }
 }
 
 /// Where relative paths of a spec start.
@@ -346,46 +384,3 @@ public let rotateAuthorityAnnotation = "requests.quorate.dev/rotate-authority"
 
 /// What a cluster's directories are named where the spec names none: its own name, unless this says otherwise.
 public let directoryNameAnnotation = "quorate.dev/directory-name"
-
-extension EtcdClusterStatus {
-    /// Whether nothing but time has passed since.
-    fileprivate func isOlder(than new: EtcdClusterStatus) -> Bool {
-        var old = self
-        old.backup.recoveryWindow = new.backup.recoveryWindow
-        return old == new
-    }
-
-    /// What is told in words, without the numbers among them.
-    public var words: [String] {
-        let all =
-            self.conditions.map(\.message) + self.members.flatMap(\.errors)
-            + self.blocked.flatMap { [$0.reason, $0.unblockedWhen] }
-        return all.map { text in text.filter { !$0.isNumber } }
-    }
-
-    /// The status without what moves by itself: revisions, indexes, sizes, wording.
-    public var withoutFigures: EtcdClusterStatus {
-        var status = self
-        status.revision = 0
-        status.backup.recoveryWindow?.latest = Timestamp(seconds: 0)
-        for index in (status.tls?.authorities ?? []).indices { status.tls?.authorities[index].neededUntil = nil }
-        if status.backup.archiveLag != nil { status.backup.archiveLag = ArchiveLag(revisions: 0, seconds: 0) }
-        for index in status.members.indices {
-            status.members[index].dbSize = 0
-            status.members[index].dbSizeInUse = 0
-            status.members[index].raftIndex = 0
-            status.members[index].raftTerm = 0
-            status.members[index].errors = []
-        }
-        // What a file says wrong changes with the file alone, and is read by who has just saved it.
-        for index in status.conditions.indices where status.conditions[index].type != "Synced" {
-            status.conditions[index].message = ""
-        }
-        for index in status.blocked.indices {
-            status.blocked[index].reason = ""
-            status.blocked[index].unblockedWhen = ""
-            status.blocked[index].since = Timestamp(seconds: 0)
-        }
-        return status
-    }
-}

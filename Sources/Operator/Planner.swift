@@ -9,6 +9,7 @@ public enum Planner {
 
     public static func plan(_ start: DecisionInput) -> Plan {
         var input = start
+        input.isPlan = true
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
         var steps: [PlanStep] = []
         var blocked: [BlockedAction] = []

@@ -34,6 +34,12 @@ public struct TargetQuestion: Sendable, Hashable {
     }
 
     /// Identifies the question, while snapshots come and go.
+    var identity: [String] {
+        let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
+        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
+    }
+
+    /// The question, for people.
     public var key: String {
         let source =
             !self.aside.isEmpty
@@ -45,8 +51,8 @@ public struct TargetQuestion: Sendable, Hashable {
 
 /// The result of a ``TargetQuestion``.
 public struct TargetAnswer: Sendable, Hashable {
-    /// See ``TargetQuestion/key``.
-    public var key: String
+    /// The action that asked.
+    public var question: ActionID
     public var resolution: TargetResolution
     /// When it was found.
     public var time: Timestamp

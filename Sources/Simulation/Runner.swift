@@ -13,6 +13,9 @@ public struct Runner {
     /// The store as a user reaches it: without faults.
     public let objects: ObjectStore
     private var reconciler: ClusterReconciler
+    private var jobs = SimulatedJobs()
+    /// The kinds of background jobs that make no progress, as on a backup store that hangs.
+    var hungJobs: Set<JobKind> = []
     private let hands: (any Hands)?
     /// Controllers that died.
     public private(set) var crashes = 0
@@ -28,17 +31,18 @@ public struct Runner {
         self.clock = VirtualClock()
         self.world = World(clock: self.clock, plan: plan, machine: machine)
         self.objects = ObjectStore(SimulatedStore(self.world, isFaulty: false))
-        self.reconciler = await Self.controller(self.world, hands)
+        self.reconciler = await Self.controller(self.world, hands, self.jobs)
     }
 
-    private static func controller(_ world: World, _ hands: (any Hands)?) async -> ClusterReconciler {
+    private static func controller(_ world: World, _ hands: (any Hands)?, _ jobs: SimulatedJobs) async -> ClusterReconciler {
         let objects = ObjectStore(SimulatedStore(world))
         var log = Logger(label: "simulation") { _ in SwiftLogNoOpLogHandler() }
         log.logLevel = .critical
         let simulated: any Hands = if let hands { hands } else { await SimulatedHands(world) }
         return ClusterReconciler(
             objects: objects, hands: simulated, clock: world.clock, baseDirectory: self.baseDirectory,
-            requests: ClusterReconciler.listedRequests(objects), zones: { _ in .utc }, mayAct: { true }, log: log)
+            requests: ClusterReconciler.listedRequests(objects), zones: { _ in .utc }, mayAct: { true }, log: log,
+            jobExecutor: jobs)
     }
 
     /// One turn for one cluster; time passes until the next is due.
@@ -50,10 +54,14 @@ public struct Runner {
         } catch {
             pause = .milliseconds(100)
         }
+        let hung = self.hungJobs
+        // The end of a job wakes the controller.
+        if await self.jobs.run(except: { $0.jobKind.map(hung.contains) ?? false }), pause != nil { pause = .milliseconds(1) }
         if self.world.isCrashed {
             self.crashes += 1
             self.world.revive()
-            self.reconciler = await Self.controller(self.world, self.hands)
+            self.jobs = SimulatedJobs()
+            self.reconciler = await Self.controller(self.world, self.hands, self.jobs)
             pause = .seconds(1)
         }
         await self.world.machine.pass(pause ?? .zero)

@@ -15,7 +15,8 @@ public struct SimulatedHands: Hands {
         let disk = await machine.disk
         self.live = LiveHands(
             runtime: machine, connector: SimulatedConnector(machine: machine),
-            archives: LogArchives(disk: disk, clock: world.clock), clock: world.clock, disk: disk, freeBytes: { _ in nil })
+            archives: LogArchives(disk: disk, clock: world.clock), clock: world.clock, disk: disk, freeBytes: { _ in nil },
+            boundsStoreWaits: false)
     }
 
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {

@@ -258,12 +258,15 @@ struct Maker {
         member.unhealthySince = self.maybe { $0.time() }
         member.errors = self.list { $0.text() }
         member.runsOldProgram = self.pick([true, false])
+        member.isUnreachable = self.pick([true, false])
+        member.hasDifferentData = self.pick([true, false])
         return member
     }
 
     private mutating func blocked() -> BlockedAction {
         BlockedAction(
-            action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text())
+            action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text(),
+            isTransient: self.maybe { $0.pick([true, false]) })
     }
 
     private mutating func verification() -> VerificationStatus {
@@ -300,6 +303,15 @@ struct Maker {
         status.revision = self.int()
         status.members = self.list { $0.member() }
         status.lastMemberNumber = self.int()
+        status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
+        status.jobs = self.list { make in
+            var job = JobStatus(type: make.pick(JobKind.allCases), target: make.text(), startedAt: make.time())
+            job.message = make.text()
+            job.doneBytes = make.maybe { $0.int() }
+            job.totalBytes = make.maybe { $0.int() }
+            job.bytesPerSecond = make.maybe { $0.int() }
+            return job
+        }
         status.backup.lastSnapshot = self.maybe { $0.artifact() }
         status.backup.oldestSnapshot = self.maybe { $0.time() }
         status.backup.lastVerified = self.maybe { $0.time() }

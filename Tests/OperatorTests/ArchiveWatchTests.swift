@@ -33,15 +33,16 @@ struct ArchiveWatchTests {
         try log.append([RaftEntry(term: 1, index: 1, data: first.encoded())], HardState(term: 1, vote: 7, commit: 1))
 
         let asked = Mutex<[Int64]>([])
-        let connector = FakeConnector { request in
+        var connector = FakeConnector { request in
             let begins = asked.withLock { asked in
                 asked.append(request.startRevision)
                 return asked.count == 1
             }
-            guard !begins else { return [WatchResponse(header: ResponseHeader(revision: 1), created: true)] }
+            // The member that serves the first watch lags: it has not applied revision 1, which the archive has already.
+            guard !begins else { return [WatchResponse(header: ResponseHeader(revision: 0), created: true)] }
             let created = WatchResponse(header: ResponseHeader(revision: 9), created: true)
             guard request.startRevision <= 9 else { return [created] }
-            var events = (max(2, request.startRevision)...9).map { revision in
+            var events = (request.startRevision...9).map { revision in
                 WatchEvent(type: .put, kv: KeyValue(key: Self.key, modRevision: revision, value: [UInt8(revision)]))
             }
             change(&events)
@@ -51,6 +52,10 @@ struct ArchiveWatchTests {
                     WatchResponse(
                         header: ResponseHeader(revision: 9), fragment: place < events.count - 1, events: [events[place]])
                 }
+        }
+        connector.range = { request throws(EtcdError) in
+            #expect(!request.serializable)
+            return RangeResponse(header: ResponseHeader(clusterID: 0xabc, revision: 1))
         }
         let clock = TestClock()
         let archives = LogArchives(disk: disk, clock: clock)
@@ -128,6 +133,16 @@ struct ArchiveWatchTests {
             #expect(condition?.status == .false && condition?.reason == "ArchiveDisagrees")
             #expect(condition?.message.contains("revision \(revision)") == true)
             #expect(decision.events.contains { $0.reason == "ArchiveDisagrees" && $0.type == .warning })
+
+            // The snapshot that the message asks for ends it.
+            for _ in 0..<revision { play.model.put() }
+            play.requests.snapshots = [
+                EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))
+            ]
+            #expect(play.run { $0.requests.snapshots.isEmpty })
+            input = play.input
+            input.observed.archive = observation
+            #expect(!decide(input).status.conditions.contains { $0.reason == "ArchiveDisagrees" })
         }
     }
 }

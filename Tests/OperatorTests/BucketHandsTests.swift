@@ -103,7 +103,8 @@ private struct Machine {
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: settings),
             connector: FakeConnector(status: status, image: try await Self.image()),
             archives: LogArchives(disk: disk, clock: clock), clock: clock,
-            disk: BackupDisk(disk, stores: self.bucket, scratch: "\(self.directory)/fetched"), buckets: self.bucket)
+            disk: BackupDisk(disk, stores: self.bucket, scratch: "\(self.directory)/fetched"), buckets: self.bucket,
+            boundsStoreWaits: false)
 
         var spec = EtcdClusterSpec()
         spec.backup = BackupSpec()

@@ -115,6 +115,9 @@ struct BucketTests {
         #expect(await look().trouble == nil)
         clock.advance(by: .seconds(60))
         await clock.endingSleeps(upTo: RemoteListings.patience) {
+            // A listing that is only being refreshed is no problem until it is late.
+            #expect(await look() == .init(snapshots: Self.listing(1)))
+            clock.advance(by: RemoteListings.patience)
             for _ in 0..<3 {
                 let seen = await look()
                 #expect(seen.snapshots == Self.listing(1) && seen.trouble?.error.code == .unavailable)

@@ -47,7 +47,7 @@ struct FailureTests {
             if tries > 0 {
                 let block = try #require(decision.blocked.first { $0.action == action.retryKey })
                 #expect(block.reason.contains("etcdserver: unhealthy cluster") && block.reason.contains("5 s"))
-                #expect(block.since == play.memory.failures[action.retryKey]?.first)
+                #expect(block.since == play.memory.failures[action.retryID]?.first)
             }
             guard let next = decision.action else {
                 #expect(decision.requeueAfter <= .milliseconds(500))
@@ -62,7 +62,7 @@ struct FailureTests {
         }
         #expect((16...17).contains(tries))
         // Then it is taken, and nothing of the wait stays.
-        play.memory.failures[action.retryKey] = nil
+        play.memory.failures[action.retryID] = nil
         #expect(play.run { $0.isSettled })
         #expect(play.status.blocked.isEmpty)
     }

@@ -89,7 +89,7 @@ private struct Site {
         let (disk, store) = (self.disk, self.snapshots)
         let hands = LiveHands(
             runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
-            archives: self.archives, clock: self.clock, disk: disk)
+            archives: self.archives, clock: self.clock, disk: disk, boundsStoreWaits: false)
         let reconciler = ClusterReconciler(
             objects: objects, hands: hands, clock: self.clock, baseDirectory: "/srv",
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in nil }, mayAct: { true },

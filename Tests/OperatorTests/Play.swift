@@ -27,6 +27,9 @@ struct Play {
     var events: [EventDraft] = []
     /// The time zones that the machine knows.
     var zones: [String: ZoneRules] = [:]
+    /// The kinds of jobs that run, without progress, until ``finishJob(_:)``. All others end within their turn.
+    var slowJobs: Set<JobKind> = []
+    var jobs: [JobKind: Job] = [:]
 
     init(_ name: String = "orders", replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) {
         var spec = EtcdClusterSpec()
@@ -46,8 +49,13 @@ struct Play {
     var input: DecisionInput {
         var observed = self.model.observe(self.cluster)
         observed.comparison = self.comparison
+        let jobs = self.jobs.mapValues { job in
+            var job = job
+            job.idleTime = self.now - job.startedAt
+            return job
+        }
         return DecisionInput(
-            cluster: self.cluster, requests: self.requests, observed: observed, memory: self.memory, now: self.now,
+            cluster: self.cluster, requests: self.requests, observed: observed, memory: self.memory, jobs: jobs, now: self.now,
             zones: self.zones)
     }
 
@@ -81,15 +89,39 @@ struct Play {
         self.requests.apply(decision)
         self.events += decision.events
         self.now = self.now + max(decision.requeueAfter, .milliseconds(10))
+        for kind in decision.cancelledJobs { self.jobs[kind] = nil }
         guard let action = decision.action else { return decision }
         self.actions.append(action)
+        if let kind = action.jobKind, self.slowJobs.contains(kind) {
+            precondition(self.jobs[kind] == nil, "two jobs of one kind")
+            self.jobs[kind] = Job(action, startedAt: self.now)
+        } else {
+            self.perform(action)
+        }
+        return decision
+    }
+
+    mutating func finishJob(_ kind: JobKind) {
+        if let job = self.jobs.removeValue(forKey: kind) { self.perform(job.action) }
+    }
+
+    private mutating func perform(_ action: Action) {
         do {
             let outcome = try self.model.perform(action, now: self.now)
             self.memory.record(outcome, of: action, at: self.now)
         } catch {
             self.memory.record(error, of: action, at: self.now)
         }
-        return decision
+    }
+
+    mutating func step(for duration: Duration) {
+        let end = self.now + duration
+        while self.now < end { self.step() }
+    }
+
+    mutating func requestSnapshot(_ name: String) {
+        let spec = EtcdSnapshotSpec(clusterRef: self.cluster.metadata.name)
+        self.requests.snapshots.append(EtcdSnapshot(metadata: ObjectMeta(name: name), spec: spec))
     }
 
     /// Steps until it holds, at most 300 times; whether it came to hold.

@@ -30,15 +30,16 @@ struct ProgressTests {
         var texts: [String] = []
         for tick in 0...50 {
             let progress = ActionProgress(phase: "verifying", done: Int64(tick), total: 50)
-            if let text = meter.report(progress, at: .seconds(100) + .milliseconds(100 * tick)) { texts.append(text) }
+            if let text = meter.report(progress, at: .seconds(100) + .milliseconds(100 * tick))?.text { texts.append(text) }
         }
         #expect(texts.count == 5)
         #expect(texts.first == "verifying: 20 % (10 B of 50 B), about 4 s left")
         #expect(
-            meter.report(ActionProgress(phase: "writing", done: 1, total: 4), at: .seconds(106)) == "writing: 25 % (1 B of 4 B)"
+            meter.report(ActionProgress(phase: "writing", done: 1, total: 4), at: .seconds(106))?.text
+                == "writing: 25 % (1 B of 4 B)"
         )
         #expect(
-            meter.report(ActionProgress(phase: "writing", done: 2, total: 4), at: .seconds(107))
+            meter.report(ActionProgress(phase: "writing", done: 2, total: 4), at: .seconds(107))?.text
                 == "writing: 50 % (2 B of 4 B), about 1 s left")
     }
 }

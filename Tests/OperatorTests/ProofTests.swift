@@ -85,18 +85,18 @@ struct ProofTests {
     @Test("While a proof is under way, members are replaced, and it is not begun again")
     func beside() throws {
         var play = Self.play()
-        #expect(play.run { $0.status.backup.verification?.underWay != nil })
+        play.slowJobs = [.verification]
+        #expect(play.run { $0.jobs[.verification] != nil })
         let order = try #require(play.status.backup.verification?.underWay)
-        play.model.proof = .underWay(order)
         play.actions = []
         play.cluster.spec.replicas = 3
         #expect(play.run { $0.isSettled })
-        play.now = play.now + .seconds(600)
+        play.now = play.now + .seconds(300)
         for _ in 0..<10 { play.step() }
         #expect(Self.proven(play) == [] && play.status.backup.verification?.underWay == order)
 
         // A controller that was started anew knows of none, and makes it again.
-        play.model.proof = .idle
+        (play.jobs, play.slowJobs) = ([:], [])
         #expect(play.run { $0.status.backup.verification?.underWay != order })
         #expect(Self.proven(play).first == "a")
     }
@@ -106,9 +106,9 @@ struct ProofTests {
         var play = Self.play()
         play.now = play.now + .seconds(60)
         var input = play.input
-        input.observed.proof = .unseen
+        input.isPlan = true
         #expect(decide(input).action == nil)
-        #expect(Planner.plan(input).steps.isEmpty)
+        #expect(Planner.plan(play.input).steps.isEmpty)
     }
 
     @Test("Damage stops retention, has a new snapshot taken and proven at once, and a good one ends that")
@@ -164,40 +164,23 @@ struct ProofTests {
         var order = try #require(play.status.backup.verification?.underWay)
         order.snapshot = "a"
         play.cluster.status.backup.verification?.underWay = order
-        play.model.proof = .underWay(order)
+        play.slowJobs = [.verification]
         play.cluster.spec.backup?.retention.keepLast = 1
         for _ in 0..<10 { play.step() }
         #expect(play.model.snapshots.map(\.name) == ["a", "b"])
-        play.model.proof = .idle
+        play.finishJob(.verification)
         #expect(play.run { $0.model.snapshots.map(\.name) == ["b"] })
     }
 
-    @Test("A proof is made beside all else; the next look sees what came of it, unless the cluster is gone")
-    func threads() async throws {
-        func place(_ name: String) -> ClusterPlace {
-            ClusterPlace(
-                name: name, dataDirectory: "/srv/\(name)", host: "127.0.0.1",
-                engine: EngineChoice(type: .native, version: "3.5", binaryDirectory: nil))
-        }
-        let (proofs, gate, time) = (BackupProofs(), Mailbox<Int>(), Timestamp(seconds: 1))
-        let order = VerificationStatus.Order(snapshot: "a", since: time)
-        let proof = SnapshotProof(snapshot: "a", number: 1, takenAt: time, revision: 1, result: .restored, time: time)
-        #expect(proofs.observation(of: place("one")) == .idle)
-        for name in ["one", "gone", "two"] {
-            proofs.begin(order, of: place(name)) {
-                _ = gate.receive()
-                return proof
-            }
-            #expect(proofs.observation(of: place(name)) == .underWay(order))
-        }
-        proofs.forget(place("gone"))
-        for name in ["one", "two"] {
-            while proofs.observation(of: place(name)) != .done(order, proof) {
-                gate.send(1)
-                try await Task.sleep(for: .milliseconds(1))
-            }
-        }
-        #expect(proofs.observation(of: place("gone")) == .idle)
-        gate.close()
+    @Test("A verification that stalls has an unknown result, and the next one follows by the schedule")
+    func stall() {
+        var play = Self.play()
+        play.slowJobs = [.verification]
+        #expect(play.run { $0.jobs[.verification] != nil })
+        play.now = play.now + .seconds(700)
+        play.step()
+        #expect(
+            Self.condition(play)?.reason == "NotProven" && Self.condition(play)?.message.contains("without progress") == true)
+        #expect(Self.proven(play) == ["a", "a"])
     }
 }

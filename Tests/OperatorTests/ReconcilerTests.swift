@@ -11,18 +11,15 @@ import Testing
 
 @testable import Operator
 
-/// A model cluster whose snapshots take a while: each part goes on only once the one before it is shown.
+/// A model cluster whose snapshots take as long as the test wants: they report the progress that it sends, until it finishes.
 private final class SlowHands: Hands {
     let clock = TestClock()
     let model = Mutex(ModelCluster(name: "orders"))
-    /// What the snapshot's object said while it was taken, and the failures that are still to come.
-    let seen = Mutex<[String]>([])
+    let reports = AsyncStream.makeStream(of: ActionProgress.self)
+    let reported = Atomic(0)
+    let wasCancelled = Atomic(false)
+    /// The failures of the next snapshots, the first one last.
     let failures = Mutex<[ActionError]>([])
-    let objects: ObjectStore
-
-    init(_ objects: ObjectStore) {
-        self.objects = objects
-    }
 
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         self.model.withLock { model in
@@ -38,23 +35,16 @@ private final class SlowHands: Hands {
     func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
-        if case .takeSnapshot(let name, _, _) = action {
+        if case .takeSnapshot = action {
             if let failure = self.failures.withLock({ $0.popLast() }) { throw failure }
-            for part in 1...4 {
-                self.clock.advance(by: .seconds(1))
-                progress(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
-                let text = "streaming: \(25 * part) %"
-                try await waitUntil("the progress is shown") { try await self.message(of: name).hasPrefix(text) }
-                let message = try await self.message(of: name)
-                self.seen.withLock { $0.append(message) }
+            for await report in self.reports.stream {
+                progress(report)
+                self.reported.add(1, ordering: .sequentiallyConsistent)
             }
+            self.wasCancelled.store(Task.isCancelled, ordering: .sequentiallyConsistent)
+            try Task.checkCancellation()
         }
         return try self.model.withLock { try $0.perform(action, now: Timestamp(seconds: 1_800_000_000)) }
-    }
-
-    func message(of name: String) async throws -> String {
-        let key = ObjectKey.key(plural: EtcdSnapshot.plural, namespace: "default", name: name)
-        return try await self.objects.get(EtcdSnapshot.self, key: key)?.status.message ?? ""
     }
 }
 
@@ -69,7 +59,7 @@ struct ReconcilerTests {
         init() async throws {
             self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
             self.objects = ObjectStore(self.store)
-            self.hands = SlowHands(self.objects)
+            self.hands = SlowHands()
             self.reconciler = ClusterReconciler(
                 objects: self.objects, hands: self.hands, clock: self.hands.clock, baseDirectory: "/",
                 requests: ClusterReconciler.listedRequests(self.objects), zones: { _ in nil }, mayAct: { true },
@@ -88,8 +78,23 @@ struct ReconcilerTests {
                 if isDone(try await self.snapshot()) { return true }
                 self.hands.clock.advance(by: .seconds(5))
                 _ = try await self.reconciler.reconcile("default", "orders")
+                await self.reconciler.waitForJobs()
             }
             return false
+        }
+
+        func cluster() async throws -> EtcdCluster { try #require(try await self.objects.list(EtcdCluster.self).items.first) }
+
+        func turn(after time: Duration = .seconds(1)) async throws {
+            self.hands.clock.advance(by: time)
+            _ = try await self.reconciler.reconcile("default", "orders")
+        }
+
+        /// Requests a snapshot, and takes turns until its job is running.
+        func startSnapshot() async throws {
+            try await self.ask()
+            for _ in 0..<100 where try await self.cluster().status.jobs.isEmpty { try await self.turn() }
+            try #require(try await self.cluster().status.jobs.map(\.target) == ["s"])
         }
 
         func ask() async throws {
@@ -101,15 +106,60 @@ struct ReconcilerTests {
     @Test("While a snapshot is streamed, its object says how far it is and how long it will take")
     func progress() async throws {
         let bench = try await Bench()
-        try await bench.ask()
-        #expect(try await bench.turns { $0?.status.phase == .succeeded })
-        let seen = bench.hands.seen.withLock { $0 }
-        #expect(seen.count == 4)
+        try await bench.startSnapshot()
+        for part in 0...2 {
+            bench.hands.reports.continuation.yield(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
+            try await waitUntil("it is reported") { bench.hands.reported.load(ordering: .sequentiallyConsistent) > part }
+            try await bench.turn(after: .seconds(8))
+        }
+        let progress = "streaming: 50 % (2.0 MiB of 4.0 MiB), about 16 s left"
+        #expect(try await bench.snapshot()?.status.message == "\(progress), from orders-1")
+        let job = try #require(try await bench.cluster().status.jobs.first)
         #expect(
-            seen.dropFirst().dropLast().allSatisfy {
-                $0.contains("MiB of 4.0 MiB), about ") && $0.contains(" s left, from orders-1")
-            }, "\(seen)")
+            job.message == progress && job.doneBytes == 2 << 20 && job.totalBytes == 4 << 20 && job.bytesPerSecond == 128 << 10)
+        bench.hands.reports.continuation.finish()
+        #expect(try await bench.turns { $0?.status.phase == .succeeded })
         #expect(try await bench.snapshot()?.status.message == "")
+        #expect(try await bench.cluster().status.jobs.isEmpty)
+        try await bench.store.close()
+    }
+
+    @Test("While a snapshot hangs, a member that dies is started again; then the snapshot is cancelled")
+    func hungSnapshot() async throws {
+        let bench = try await Bench()
+        try await bench.startSnapshot()
+        bench.hands.model.withLock { $0.change("orders-1") { $0.pid = nil } }
+        try await bench.turn()
+        #expect(bench.hands.model.withLock { $0.nodes[0].pid != nil })
+        try await bench.turn(after: .seconds(60))
+        #expect(try await bench.cluster().status.blocked.map(\.action) == ["TakeSnapshot s"])
+        try await bench.turn(after: .seconds(60))
+        try await waitUntil("the job is cancelled") { bench.hands.wasCancelled.load(ordering: .sequentiallyConsistent) }
+        #expect(try await bench.cluster().status.conditions.first { $0.type == "BackupReady" }?.reason == "Stalled")
+        try await bench.store.close()
+    }
+
+    @Test("A status that is not refreshed stops claiming health, until the next turn")
+    func staleStatus() async throws {
+        let bench = try await Bench()
+        for _ in 0..<20 { try await bench.turn() }
+        let (watchdog, key) = (StatusWatchdog(), try await bench.cluster().storeKey)
+        func marked(inChecks count: Int) async -> Int {
+            var marked = 0
+            for _ in 0..<count { marked += await watchdog.check(bench.objects, now: bench.hands.clock.now()).count }
+            return marked
+        }
+        watchdog.watch(key)
+        #expect(await marked(inChecks: 6) == 0)
+        watchdog.refreshed(key)
+        #expect(await marked(inChecks: 6) == 0)
+        #expect(await marked(inChecks: 6) == 1)
+        let stale = try await bench.cluster()
+        #expect(stale.status.phase == .degraded && stale.trouble(at: bench.hands.clock.now()) == "Status is stale")
+        #expect(!stale.status.conditions.contains { ["Available", "Quorate"].contains($0.type) && $0.status != .unknown })
+        try await bench.turn()
+        #expect(try await bench.cluster().status.phase == .running)
+        #expect(try await bench.cluster().trouble(at: bench.hands.clock.now()) == "")
         try await bench.store.close()
     }
 

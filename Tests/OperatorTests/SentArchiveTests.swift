@@ -68,7 +68,7 @@ private final class Machine {
         let sender = ArchiveSender(
             source.route, to: .s3(S3Place(bucket: "etcd", prefix: "orders")), in: bucket, disk: everywhere,
             on: WorkerThread(named: "archives.send"))
-        return (LogArchiveFollower(source, disk: everywhere), sender)
+        return (LogArchiveFollower(source, disk: everywhere, on: WorkerThread(named: "archives")), sender)
     }
 
     static func source(_ commit: LogArchiver.Commit?) -> LogArchives.Source {
@@ -361,7 +361,7 @@ struct SentArchiveTests {
         let machine = try Machine(OneBucket())
         var source = Machine.source(nil)
         source.bucket = nil
-        let follower = LogArchiveFollower(source, disk: machine.disk)
+        let follower = LogArchiveFollower(source, disk: machine.disk, on: WorkerThread(named: "archives"))
         for index: UInt64 in [3, 9] {
             try machine.write(through: index)
             source.commit = .init(index: index, at: machine.clock.now())

@@ -71,7 +71,7 @@ struct TroubleDataTests {
     func oldNews() throws {
         var play = Self.settled(3)
         let index = try #require(play.cluster.status.members.firstIndex { $0.name == "orders-2" })
-        play.cluster.status.members[index].errors = [Draft.differingData]
+        play.cluster.status.members[index].hasDifferentData = true
         (play.memory, play.obstacle) = (ClusterMemory(), "they run different versions")
         for _ in 0..<30 { play.step() }
         #expect(!play.actionNames.contains("AddLearner") && !play.actionNames.contains("RemoveMember"), "\(play.actionNames)")

@@ -28,6 +28,15 @@ struct ScenarioTests {
         #expect(outcome.failures.isEmpty)
     }
 
+    @Test("Under overlapping faults the controller never stalls")
+    func liveness() async {
+        for seed in 1...UInt64(isLongRun ? 20 : 1) {
+            let report = await LivenessSimulation.run(seed: seed)
+            #expect(report.violations.isEmpty, "\(report)")
+            #expect(report.writes > 0)
+        }
+    }
+
     @Test("A cluster with its controller keeps its promises from any seed, and runs the same again")
     func seeds() async {
         let first = UInt64(environmentNumber("QUORATE_SEED", default: 1))

@@ -79,6 +79,7 @@ extension EtcdCluster: ShownResource {
     public var doing: String? {
         if let operation = self.status.operation { return "\(operation.type.rawValue): \(operation.step)" }
         return self.status.blocked.first.map { "blocked: \($0.action): \($0.reason)" }
+            ?? self.status.jobs.first.map { "\($0.type.rawValue): \($0.target)" }
     }
 }
 

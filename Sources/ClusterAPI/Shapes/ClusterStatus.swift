@@ -26,6 +26,12 @@ extension EtcdClusterStatus: Fielded {
         list.field("maintenance", &self.maintenance, .object, "What was compacted and defragmented.")
         list.field("tls", &self.tls, .object, "Certificates and when they expire; left out where there are none.")
         list.field("operation", &self.operation, .object, "The one change in flight.")
+        list.field(
+            "jobs", &self.jobs, .list(of: .object), "The background jobs that are running or about to start.",
+            isOmitted: self.jobs.isEmpty)
+        list.field(
+            "alarms", &self.alarms, .list(of: .choice), "The alarms that etcd has raised: NOSPACE or CORRUPT.",
+            isOmitted: self.alarms.isEmpty)
         list.field("restart", &self.restart, .object, "How far the last order to restart members has come.")
         list.field("lastRestore", &self.lastRestore, .object, "The last restore; left out where there was none.")
         list.field(
@@ -58,6 +64,12 @@ extension MemberStatus: Fielded {
         list.field("dbSizeInUse", &self.dbSizeInUse, .integer, "Bytes of it that hold data; defragmentation frees the others.")
         list.field("raftTerm", &self.raftTerm, .integer, "The term of raft that it is in.")
         list.field("raftIndex", &self.raftIndex, .integer, "The newest entry of its log.")
+        list.field(
+            "unreachable", &self.isUnreachable, .bool, "Whether its host or pod does not respond.",
+            isOmitted: !self.isUnreachable)
+        list.field(
+            "dataDiffers", &self.hasDifferentData, .bool, "Whether its data differs from that of a majority of the members.",
+            isOmitted: !self.hasDifferentData)
         list.field("unhealthySince", &self.unhealthySince, .timestamp, "Since when it has not been healthy.")
         list.field("errors", &self.errors, .list(of: .text), "What the member says is wrong.")
     }
@@ -162,5 +174,6 @@ extension BlockedAction: Fielded {
         list.field("reason", &self.reason, .text, "Why it is not done.")
         list.field("since", &self.since, .timestamp, "Since when the action waits.", .required)
         list.field("unblockedWhen", &self.unblockedWhen, .text, "What the action waits for.")
+        list.field("transient", &self.isTransient, .bool, "Whether the wait is expected to end without a person.")
     }
 }

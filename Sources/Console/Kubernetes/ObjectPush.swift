@@ -64,8 +64,8 @@ struct ObjectPush {
         let plain = after.document.setting("status", status)
         guard var before = try? EtcdCluster(document: plain, file: "").status else { return true }
         if before.withoutFigures != after.status.withoutFigures { return true }
-        // The controller stores new words at most every ten seconds, and nothing would send them later.
-        if before.words != after.status.words { return true }
+        // The controller stores new messages at most every ten seconds, and nothing would send them later.
+        if before.messages != after.status.messages { return true }
         before.backup.recoveryWindow = after.status.backup.recoveryWindow
         return !isFresh && before != after.status
     }

@@ -53,6 +53,7 @@ struct Conditions {
         if let notice = self.draft.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
         if let withheld = self.withheld("Available") { return withheld }
         if let kept = self.kept("Available") { return kept }
+        if self.draft.memberHoldingUpQuorum != nil { return self.make("Available", .false, "Defragmenting", self.why) }
         if let failure = self.failure { return self.make("Available", .false, failure.reason, failure.message) }
         if self.status.phase == .quorumLost { return self.make("Available", .false, "QuorumLost", self.why) }
         let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
@@ -68,10 +69,9 @@ struct Conditions {
     /// The failure that stands in the way now, if any. One that occurred once or twice is an event and a blocked action, but no
     /// condition yet.
     private var failure: ClusterMemory.Failure? {
-        let standing = self.draft.memory.failures.filter { _, failure in
+        self.draft.memory.sortedFailures.last { failure in
             failure.reason == "EngineMissing" || failure.count >= 3 && !failure.isTooEarly(at: self.draft.now)
         }
-        return standing.keys.sorted().compactMap { standing[$0] }.max { $0.last < $1.last }
     }
 
     private func degraded() -> Condition {
@@ -96,8 +96,8 @@ struct Conditions {
 
     /// Why a member that ended is not started: that says more than how it ended.
     private func startProblem(of name: String) -> String? {
-        let blocked = self.status.blocked.first { $0.action == "Start \(name)" }
-        return blocked.flatMap { $0.reason.hasPrefix("it ended by itself") ? nil : $0.reason }
+        guard !self.draft.exitedMembers.contains(name) else { return nil }
+        return self.status.blocked.first { $0.action == "Start \(name)" }?.reason
     }
 
     private func quorate() -> Condition {
@@ -108,6 +108,7 @@ struct Conditions {
         }
         if let withheld = self.withheld("Quorate") { return withheld }
         if let kept = self.kept("Quorate") { return kept }
+        if self.draft.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
             return self.make("Quorate", .false, "Creating", "The cluster is being made.")
         }
@@ -123,8 +124,8 @@ struct Conditions {
             return self.make("BackupReady", .false, "SnapshotFailed", failure)
         }
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
-        let trials = self.draft.memory.failures.values.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
-        if let trial = trials.max(by: { $0.last < $1.last }) {
+        let trials = self.draft.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
+        if let trial = trials.last ?? self.stalledSnapshot {
             return self.make("BackupReady", .false, trial.reason, trial.message)
         }
         if let damaged = self.draft.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
@@ -151,7 +152,14 @@ struct Conditions {
         return self.make("BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(end)")
     }
 
-    /// When a snapshot was due that is not even begun: while members are changed, or nothing is, none is taken.
+    private var stalledSnapshot: ClusterMemory.Failure? {
+        let stalled = self.draft.memory.failures.filter {
+            $0.key.kind == .takeSnapshot && $0.value.reason == ActionError.stalled
+        }
+        return stalled.values.max { $0.last < $1.last }
+    }
+
+    /// When a snapshot was due that is not even begun.
     private var overdueSnapshot: Timestamp? {
         guard let spec = self.draft.spec.backup, spec.schedule != nil, !spec.suspend,
             let due = self.status.backup.nextScheduledTime, self.draft.now - due > .seconds(300)

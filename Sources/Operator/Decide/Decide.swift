@@ -6,20 +6,39 @@ public func decide(_ input: DecisionInput) -> Decision {
     draft.followTroubles()
     draft.measureArchive()
     draft.completeGrownRestores()
-    draft.followProof()
     draft.endOrders()
+    draft.superviseJobs()
+    draft.followProof()
+    draft.completeSnapshots()
     draft.reportStoreOwnership()
     draft.followRestartOrder()
-    for rule in rules {
-        if let turn = rule(&draft) { return draft.decision(turn) }
+    if let turn = draft.firstTurn(of: availabilityRules) { return draft.decision(turn) }
+    var turn = draft.firstTurn(of: changeRules)
+    // A rule that only waits, as for a learner that hangs, does not hold up backups and maintenance.
+    for rule in maintenanceRules where turn?.action == nil {
+        guard let next = rule(&draft) else { continue }
+        if next.action != nil || next.requeueAfter < turn?.requeueAfter ?? .seconds(Int.max) { turn = next }
     }
-    draft.forgetSettledFailures()
-    return draft.decision(.idle)
+    if turn == nil { draft.forgetSettledFailures() }
+    return draft.decision(turn ?? .idle)
 }
 
-/// What goes before what. The first rule that has something to do takes the turn; the others wait for the next. So there is
-/// never more than one change in flight. While members of an adopted cluster are replaced, nothing else is changed about it.
-private let rules: [@Sendable (inout Draft) -> Turn?] = [
+private typealias Rule = @Sendable (inout Draft) -> Turn?
+
+extension Draft {
+    fileprivate mutating func firstTurn(of rules: [Rule]) -> Turn? {
+        for rule in rules {
+            if let turn = rule(&self) { return turn }
+        }
+        return nil
+    }
+}
+
+/// The rules for a cluster that does not serve, or is not to. The first one that acts or waits ends the turn, so every later
+/// rule sees a cluster that has quorum.
+private let availabilityRules: [Rule] = [
+    // The data of a restored member is being written: nothing else may touch the members.
+    { $0.awaitRestoredData() },
     // Nothing else is worth doing to a cluster that is to go.
     { $0.delete() },
     // Nor to one that others look after from now on.
@@ -42,12 +61,19 @@ private let rules: [@Sendable (inout Draft) -> Turn?] = [
     { $0.bootstrap() },
     // Starting a member on its own data is always safe, and most often all that is missing.
     { $0.startMembers() },
+    // A member that is being defragmented does not respond, and is not lost.
+    { $0.awaitDefragmentation() },
     // Members that nobody believes cannot form a quorum.
     { $0.restoreTrust() },
     // Members of an adopted cluster may serve it out of the controller's sight.
     { $0.waitForAdopted() },
     // Without quorum etcd takes none of the changes below.
     { $0.handleQuorumLoss() },
+]
+
+/// The rules that change the cluster. Those after the first one that acts or waits are not asked, so there is never more than
+/// one change in flight. While members of an adopted cluster are replaced, nothing else is changed about it.
+private let changeRules: [Rule] = [
     // Clients may still write to a cluster that a restore replaced.
     { $0.stopForeign() },
     // Without space it takes no writes.
@@ -63,7 +89,10 @@ private let rules: [@Sendable (inout Draft) -> Turn?] = [
     { $0.isAdopting ? nil : $0.updateMembers() },
     // Members that run as the spec says know the newest authority.
     { $0.isAdopting ? nil : $0.rotateAuthorities() },
-    // A snapshot burdens a member: it waits until the members are what they should be.
+]
+
+/// Backups and maintenance. These rules are asked in every turn in which no change acts, until one of them acts.
+private let maintenanceRules: [Rule] = [
     { $0.ownsStore ? $0.takeSnapshots() : nil },
     // The newest is worth the most.
     { $0.proveSnapshots() },

@@ -7,18 +7,23 @@ public struct DecisionInput: Sendable {
     public var requests: Requests
     public var observed: ObservedCluster
     public var memory: ClusterMemory
+    /// The cluster's background jobs that have not ended.
+    public var jobs: [JobKind: Job]
+    /// Whether the decision is part of a plan, which leaves scheduled verifications out.
+    var isPlan = false
     public var now: Timestamp
     /// The rules of the time zones that the spec names, by name.
     public var zones: [String: ZoneRules]
 
     public init(
-        cluster: EtcdCluster, requests: Requests, observed: ObservedCluster, memory: ClusterMemory, now: Timestamp,
-        zones: [String: ZoneRules] = [:]
+        cluster: EtcdCluster, requests: Requests, observed: ObservedCluster, memory: ClusterMemory,
+        jobs: [JobKind: Job] = [:], now: Timestamp, zones: [String: ZoneRules] = [:]
     ) {
         self.cluster = cluster
         self.requests = requests
         self.observed = observed
         self.memory = memory
+        self.jobs = jobs
         self.now = now
         self.zones = zones
     }
@@ -38,6 +43,9 @@ public struct Decision: Sendable {
     /// Objects to write before the action, with their new status.
     public var snapshots: [EtcdSnapshot] = []
     public var restores: [EtcdRestore] = []
+
+    /// The background jobs to cancel, before anything else is done.
+    public var cancelledJobs: Set<JobKind> = []
 
     /// Why what is wanted is not done.
     public var blocked: [BlockedAction] { self.status.blocked }

@@ -38,6 +38,11 @@ extension Draft {
         self.judgeTroubles()
         var status = self.status
         status.operation = self.operation?.status
+        self.reportJobs(starting: turn.action, in: &status)
+        let alarms = self.input.observed.alarms ?? []
+        status.alarms = ClusterAlarm.allCases.filter { kind in
+            alarms.contains { $0.alarm == (kind == .corrupt ? .corrupt : .noSpace) }
+        }
         status.members = self.memberStatuses()
         self.reportRelease(status.members)
         status.leader = self.view.isQuorate ? self.view.leader : nil
@@ -49,8 +54,22 @@ extension Draft {
         status.conditions = Conditions(draft: self, status: status, why: turn.why).all()
         status.observedGeneration = self.cluster.metadata.generation
         return Decision(
-            status: status, action: turn.action, why: turn.why, requeueAfter: turn.requeueAfter, events: self.events,
-            memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites)
+            status: status, action: turn.action, why: turn.why,
+            requeueAfter: self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval), events: self.events,
+            memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites, cancelledJobs: self.cancelledJobs
+        )
+    }
+
+    /// Lists the running jobs, and the one that this turn starts: its intent is stored before it runs.
+    private func reportJobs(starting action: Action?, in status: inout EtcdClusterStatus) {
+        var jobs = self.jobs
+        if let action, let kind = action.jobKind { jobs[kind] = Job(action, startedAt: self.now) }
+        status.jobs = JobKind.allCases.compactMap { jobs[$0]?.status(as: $0) }
+        switch self.operation?.type {
+        case .restore: status.operation?.details[progressDetail] = jobs[.restore]?.sample?.text
+        case .delete: status.operation?.details[progressDetail] = jobs[.snapshot]?.sample?.text
+        default: break
+        }
     }
 
     private func phase(_ status: EtcdClusterStatus) -> ClusterPhase {
@@ -108,9 +127,12 @@ extension Draft {
         } else if let words = view.process?.lastWords, view.process?.pid == nil {
             member.errors = [words]
         }
-        if self.memory.toldUnseen[view.name] == true { member.errors.append(self.unseen(member.host)) }
+        if view.response == nil, view.name == self.jobs.defragmentingMember { member.errors.append("it is being defragmented") }
+        member.isUnreachable = self.memory.toldUnseen[view.name] == true
+        if member.isUnreachable { member.errors.append(self.unseen(member.host)) }
         if view.process?.data == .lost { member.errors.append("its data directory is lost") }
-        if self.differing.contains(where: { $0.name == view.name }) { member.errors.append(Self.differingData) }
+        member.hasDifferentData = self.differing.contains { $0.name == view.name }
+        if member.hasDifferentData { member.errors.append(Self.differingData) }
         // Where it is not known, as of a machine that does not answer, it is as it was.
         member.runsOldProgram = self.runsOldProgram(view) ?? member.runsOldProgram
         member.state = self.state(of: view)
@@ -223,7 +245,10 @@ extension Draft {
             return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). Take a snapshot.")
         }
         guard let archive = self.input.observed.archive else { return nil }
-        if let disagreement = archive.disagreement {
+        let isCovered = self.catalog.usableSnapshots.contains {
+            $0.labels.clusterID == self.status.clusterID && $0.contents.revision >= archive.disagreementRevision
+        }
+        if let disagreement = archive.disagreement, !isCovered {
             return ("ArchiveDisagrees", "The archive lacks what the cluster reported: \(disagreement). Take a snapshot.")
         }
         if let failure = archive.failure { return ("ArchiveFailed", failure) }

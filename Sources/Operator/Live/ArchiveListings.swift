@@ -72,6 +72,13 @@ final class ArchiveListings: Sendable {
         }
     }
 
+    /// The last listing, for when the store does not respond.
+    func lastListing(of places: Places) -> ArchiveListing {
+        var listing = self.entries.withLock { $0[places.cluster.uid]?.listing } ?? ArchiveListing()
+        listing.isCurrent = false
+        return listing
+    }
+
     func forget(_ uid: String) {
         self.entries.withLock { $0[uid] = nil }
     }

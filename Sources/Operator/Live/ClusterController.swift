@@ -46,10 +46,16 @@ public final class ClusterController: Sendable {
     public func lead(_ term: Leadership, beside: @escaping @Sendable (ObjectStore) async -> Void) async {
         let objects = ObjectStore(self.client, fence: term.fence)
         let queue = WorkQueue(concurrency: Self.concurrency, clock: self.clock, seed: UInt64(self.clock.now().nanoseconds))
-        let copies = Copies(client: self.client, clock: self.clock, log: self.log, queue: queue)
-        let reconciler = self.reconciler(objects, requests: copies.requests) { [clock] in
-            term.isHeld(now: clock.uptime())
+        let watchdog = StatusWatchdog()
+        let copies = Copies(client: self.client, clock: self.clock, log: self.log) { key in
+            watchdog.watch(key)
+            queue.add(key)
         }
+        let reconciler = ClusterReconciler(
+            objects: objects, hands: self.hands, clock: self.clock, baseDirectory: self.baseDirectory,
+            requests: copies.requests,
+            zones: self.zones, mayAct: { [clock] in term.isHeld(now: clock.uptime()) }, log: self.log,
+            onJobCompletion: { queue.add($0) })
         self.copies.withLock { $0 = copies }
         self.metrics.isLeader.set(1)
         await withTaskGroup(of: Void.self) { group in
@@ -64,7 +70,16 @@ public final class ClusterController: Sendable {
             group.addTask {
                 // Reconcile nothing before all informers are filled: an empty cache proves nothing.
                 await copies.waitUntilFilled()
-                await queue.run { key in await self.turn(key, reconciler, queue) }
+                await queue.run { key in await self.turn(key, reconciler, queue, watchdog) }
+                await reconciler.shutDown()
+            }
+            group.addTask {
+                await watchdog.run(objects, clock: self.clock) { cluster in
+                    self.figures.show(cluster)
+                    self.log.warning(
+                        "the status is stale: the cluster could not be observed for over 30 s",
+                        metadata: ["cluster": "\(cluster.metadata.name)"])
+                }
             }
             await group.waitForAll()
         }
@@ -87,15 +102,9 @@ public final class ClusterController: Sendable {
 
     public var standing: Standing { self.copies.withLock { $0 }?.standing ?? .waits }
 
-    private func reconciler(
-        _ objects: ObjectStore, requests: @escaping ClusterReconciler.RequestSource, mayAct: @escaping @Sendable () -> Bool
-    ) -> ClusterReconciler {
-        ClusterReconciler(
-            objects: objects, hands: self.hands, clock: self.clock, baseDirectory: self.baseDirectory, requests: requests,
-            zones: self.zones, mayAct: mayAct, log: self.log)
-    }
-
-    private func turn(_ key: String, _ reconciler: ClusterReconciler, _ queue: WorkQueue) async -> WorkQueue.Outcome {
+    private func turn(
+        _ key: String, _ reconciler: ClusterReconciler, _ queue: WorkQueue, _ watchdog: StatusWatchdog
+    ) async -> WorkQueue.Outcome {
         let parts = key.split(separator: "/")
         guard parts.count >= 2 else { return .done }
         let (namespace, name) = (String(parts[parts.count - 2]), String(parts[parts.count - 1]))
@@ -105,7 +114,12 @@ public final class ClusterController: Sendable {
             self.metrics.queueDepth.set(Double(queue.depth))
         }
         do {
-            guard let pause = try await reconciler.reconcile(namespace, name, onStatus: self.figures.show) else {
+            let pause = try await reconciler.reconcile(namespace, name) { cluster, histories in
+                watchdog.refreshed(key)
+                self.figures.show(cluster, histories)
+            }
+            guard let pause else {
+                watchdog.forget(key)
                 self.figures.forget(namespace, name)
                 return .done
             }
@@ -127,12 +141,13 @@ private struct Copies: Sendable {
     let snapshots: Informer<EtcdSnapshot>
     let restores: Informer<EtcdRestore>
 
-    init(client: any StoreClient, clock: any WallClock, log: Logger, queue: WorkQueue) {
+    /// - Parameter wake: Receives the key of a cluster that has changed, or whose requests have.
+    init(client: any StoreClient, clock: any WallClock, log: Logger, wake: @escaping @Sendable (String) -> Void) {
         let seed = UInt64(clock.now().nanoseconds)
-        self.clusters = Informer(client: client, clock: clock, seed: seed, logger: log) { key in queue.add(key) }
+        self.clusters = Informer(client: client, clock: clock, seed: seed, logger: log) { key in wake(key) }
         // A request wakes its own cluster alone. One that is not known yet is woken once it is.
         let clusters = self.clusters
-        let onRequest: @Sendable (String) -> Void = { cluster in if clusters.has(cluster) { queue.add(cluster) } }
+        let onRequest: @Sendable (String) -> Void = { cluster in if clusters.has(cluster) { wake(cluster) } }
         self.snapshots = Informer(
             client: client, clock: clock, seed: seed &+ 1, logger: log, groupedBy: { $0.waitingCluster }, onChange: onRequest)
         self.restores = Informer(

@@ -53,6 +53,7 @@ extension EtcdCluster {
         (status.operation, status.restart, status.lastRestore) = (
             self.status.operation, self.status.restart, self.status.lastRestore
         )
+        status.operation?.details[progressDetail] = nil
         status.lastMemberNumber = self.status.lastMemberNumber
         // Without it old members would pass for lost ones of this cluster, and their data for what a restore must bring back.
         status.adoption = self.status.adoption
@@ -135,12 +136,9 @@ extension LiveHands {
         let sent = SentRecords.Sent(record: record, place: places.backups)
         guard self.sentRecords.begin(sent, now: self.clock.uptime()) else { return }
         let store = self.store(places.backups)
-        let write = { @Sendable () async in
+        await self.listings.wait(atMost: .milliseconds(250)) {
             let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.writer)
             self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
         }
-        guard places.backups.isInBucket else { return await write() }
-        // A bucket that is away holds nobody up.
-        Task { await write() }
     }
 }

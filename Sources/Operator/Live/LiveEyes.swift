@@ -11,7 +11,7 @@ public struct LiveEyes: Eyes {
     let runtime: any RuntimeReader
     private let connector: any EtcdConnector
     let store: @Sendable (BackupPlace) -> any SnapshotReader
-    let listings: RemoteListings
+    let listings: @Sendable (BackupPlace) -> RemoteListings
     let archives: any ArchiveReader
     let authorities: any CertificateReader
     /// What to show members, by client URL; anew at each look at a cluster.
@@ -32,16 +32,19 @@ public struct LiveEyes: Eyes {
         store: @escaping @Sendable (BackupPlace) -> any SnapshotReader, archives: LogArchives,
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
     ) {
+        // A person who asks wants to see what is there now, and waits longer for a directory than the controller does.
+        let buckets = RemoteListings(clock, lifetime: .zero, refreshPatience: RemoteListings.patience)
         self.init(
             runtime: runtime, connector: connector, store: store,
-            // A person who asks wants to see what is there now.
-            listings: RemoteListings(clock, lifetime: .zero), archives: SeenArchives { await archives.observation(of: $0) },
+            listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(20)) },
+            archives: SeenArchives { await archives.observation(of: $0) },
             authorities: authorities, credentials: Credentials(), clock: clock, clientLooks: nil)
     }
 
     fileprivate init(
         runtime: any RuntimeReader, connector: any EtcdConnector,
-        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader, listings: RemoteListings,
+        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader,
+        listings: @escaping @Sendable (BackupPlace) -> RemoteListings,
         archives: any ArchiveReader, authorities: any CertificateReader, credentials: Credentials, clock: any WallClock,
         clientLooks: ClientLooks?
     ) {
@@ -125,7 +128,6 @@ extension LiveHands {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var observed = await self.eyes.observe(cluster)
         let place = Places(cluster).cluster
-        observed.proof = self.proofs.observation(of: place)
         observed.figures = self.figures.look(at: observed.processes, of: place) { self.credentials[$0] }
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
@@ -144,7 +146,7 @@ extension LiveHands {
         let store = self.store
         var eyes = LiveEyes(
             runtime: TendedRuntime(runtime: self.runtime), connector: self.connector,
-            store: { TendedSnapshots(store: store($0)) }, listings: self.listings,
+            store: { TendedSnapshots(store: store($0)) }, listings: { [listings] _ in listings },
             archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientLooks: self.clientLooks)
         eyes.archiveListings = self.archiveListings

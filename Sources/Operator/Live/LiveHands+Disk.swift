@@ -25,15 +25,18 @@ extension LiveHands {
     ///   - disk: Reads by path what is in any store.
     ///   - freeBytes: The room at a path, or nil where that is not known.
     ///   - metrics: Nil where members are not to be asked for their figures.
+    ///   - boundsStoreWaits: False to wait for backup stores without a limit, as a deterministic simulation must.
     public init(
         runtime: any Runtime, connector: any EtcdConnector, archives: LogArchives,
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
         buckets: (any BackupStores)? = nil,
-        freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:), metrics: (any MetricsReader)? = nil
+        freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:), metrics: (any MetricsReader)? = nil,
+        boundsStoreWaits: Bool = true
     ) {
         let stores = SnapshotStores(buckets: buckets, disk: disk, freeBytes: freeBytes)
         self.init(
             runtime: runtime, connector: connector, store: { stores.open($0) },
-            archives: archives, authorities: authorities, clock: clock, disk: disk, metrics: metrics)
+            archives: archives, authorities: authorities, clock: clock, disk: disk, metrics: metrics,
+            boundsStoreWaits: boundsStoreWaits)
     }
 }

@@ -71,8 +71,8 @@ extension LiveHands {
             try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
         case .discardStagedData:
             try await self.discardStagedData(places)
-        case .proveSnapshot(let manifest, let level, let order):
-            try self.beginProof(of: manifest, level, order, places)
+        case .proveSnapshot(let manifest, let level, _):
+            return .verified(try await self.verify(manifest, level, places))
         case .resolveTarget(let question):
             return .resolved(try await self.resolve(question, places, report))
         case .restore(let member, let uri, let options):
@@ -83,7 +83,6 @@ extension LiveHands {
             try await self.discardStagedData(places)
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
-            self.proofs.forget(places.cluster)
             self.figures.forget(places.cluster)
             self.archiveListings.forget(places.cluster.uid)
             try await self.runtime.release(places.cluster)
@@ -136,8 +135,8 @@ extension LiveHands {
             try await self.downgrade(
                 DowngradeRequest(action: .cancel), via, unless: "etcdserver: no inflight downgrade job")
         case .defragment(_, let endpoint):
-            // Defragmenting stops the member's writes for as long as its database takes to copy.
-            _ = try await self.connect([endpoint], timeout: .seconds(600)).defragment()
+            // It takes as long as the database takes to copy. The job's stall timeout is the limit, which depends on that size.
+            _ = try await self.connect([endpoint], timeout: .seconds(86_400)).defragment()
         case .disarmNoSpace(let members, let via):
             let members = planted(.disarmsWrongMember) ? [0] : members
             for member in members {
@@ -198,12 +197,9 @@ extension LiveHands {
     /// Leaves its snapshots to the next cluster of the name, as far as the store lets it.
     private func release(_ places: Places) async {
         let store = self.store(places.backups)
-        let release = { @Sendable () async in
-            _ = try? await store.release(places.snapshotOwner)
-        }
-        guard places.backups.isInBucket else { return await release() }
-        await within(.seconds(10), self.clock, release)
+        await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
         self.listings.change(places.backups)
+        self.listings.forget(places.cluster.uid)
     }
 
     private func takeSnapshot(
@@ -228,6 +224,8 @@ extension LiveHands {
                 let done = count.add(chunk.blob.count)
                 report(ActionProgress(phase: "streaming", done: done, total: status.dbSize))
             }
+            try Task.checkCancellation()
+            report(ActionProgress(phase: "verifying", done: count.add(0), total: count.add(0)))
             return try await writer.commit(labels)
         } catch {
             await writer.abandon()

@@ -7,13 +7,12 @@ internal import Recovery
 internal import Runtimes
 
 extension LiveHands {
-    /// Begins to verify a snapshot, and the part of the WAL archive that is replayed onto it.
-    func beginProof(
-        of manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ order: VerificationStatus.Order, _ places: Places
-    ) throws(BackupError) {
+    /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places) async throws -> SnapshotProof {
         let path = try SnapshotLocation.parse(manifest.uri).path
         let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
-        self.proofs.begin(order, of: places.cluster) {
+        return try await blocking {
+            giveWay()
             var proof = SnapshotProof(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {
                 switch level {

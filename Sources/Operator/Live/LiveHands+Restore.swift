@@ -12,24 +12,31 @@ extension LiveHands {
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> TargetResolution {
         let (disk, name) = (self.disk, "\(self.clock.now().nanoseconds).db")
-        return try await blocking {
-            let staged = StagedData(places.cluster, disk: disk)
-            defer { try? staged.removeWork() }
-            do {
-                let builder = RestoreBuilder(places: places, disk: disk, progress: Self.progress(report))
+        let staged = StagedData(places.cluster, disk: disk)
+        do {
+            let (database, built) = try await blocking {
+                try? staged.removeAbandonedWork()
+                let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
                 try staged.requireSpace(for: question.snapshots.last?.sizeBytes ?? 0)
-                var (database, resolved) = try builder.build(question)
-                if question.stagesData {
-                    // The first member's data is a copy of it, which is made when the old members are stopped already.
-                    try staged.requireSpace(for: resolved.sizeBytes)
-                    try staged.keep(database, as: name)
-                    resolved.staged = name
-                }
-                return .restorable(resolved)
-            } catch {
-                if question.stagesData, isStoreAway(error) { throw error }
-                return .refused("\(error)")
+                let (database, resolved) = try builder.build(question)
+                return (database.path, resolved)
             }
+            // A job that was cancelled must not replace what a later one has staged.
+            try Task.checkCancellation()
+            try await blocking {
+                defer { try? staged.removeWork() }
+                guard question.stagesData else { return }
+                // The first member's data is a copy of it, which is made when the old members are stopped already.
+                try staged.requireSpace(for: built.sizeBytes)
+                try staged.keep(database, as: name)
+            }
+            var resolved = built
+            if question.stagesData { resolved.staged = name }
+            return .restorable(resolved)
+        } catch {
+            try? await blocking { try staged.removeWork() }
+            if question.stagesData, isStoreAway(error) { throw error }
+            return .refused("\(error)")
         }
     }
 
@@ -41,8 +48,9 @@ extension LiveHands {
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let data = try await blocking {
-            let builder = RestoreBuilder(places: places, disk: disk, progress: Self.progress(report))
             let staged = StagedData(places.cluster, disk: disk)
+            try? staged.removeAbandonedWork()
+            let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
             var options = options
             let database = try staged.path(of: options.staged) ?? Self.rebuild(uri, &options, builder)
             let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
@@ -62,6 +70,7 @@ extension LiveHands {
             try? disk.remove("\(wish.directory).report.json")
             return data
         }
+        try Task.checkCancellation()
         try await self.runtime.fill(member, of: places.cluster, from: origin, with: wish.directory, report: data)
         try? await self.discardStagedData(places)
     }

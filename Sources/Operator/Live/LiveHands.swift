@@ -14,7 +14,6 @@ public struct LiveHands: Hands {
     let listings: RemoteListings
     let archiveListings: ArchiveListings
     let archives: LogArchives
-    let proofs = BackupProofs()
     /// Nil where members' data is not compared.
     var dataWatch: DataWatch?
     let sentRecords = SentRecords()
@@ -31,19 +30,21 @@ public struct LiveHands: Hands {
     /// How long a change may take.
     static let callTimeout: Duration = .seconds(7)
 
-    /// - Parameter metrics: Nil where members are not to be asked for their figures.
+    /// - Parameters:
+    ///   - metrics: Nil where members are not to be asked for their figures.
+    ///   - boundsStoreWaits: False to wait for backup stores without a limit, as a deterministic simulation must.
     public init(
         runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupPlace) -> any SnapshotStore,
         archives: LogArchives,
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
-        metrics: (any MetricsReader)? = nil
+        metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
     ) {
         self.figures = FigureWatch(metrics, clock)
         self.authorities = authorities
         self.runtime = runtime
         self.connector = connector
         self.store = store
-        self.listings = RemoteListings(clock)
+        self.listings = RemoteListings(clock, isBounded: boundsStoreWaits)
         self.archiveListings = ArchiveListings(disk: disk, clock: clock)
         self.archives = archives
         self.clock = clock
@@ -84,29 +85,23 @@ extension LiveEyes {
         await self.addClients(places.cluster, &observed)
         await self.observeSnapshots(places, &observed)
         observed.archive = await self.archive(of: cluster, places, observed, beganAt)
-        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots, observed.storeTrouble == nil,
+        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
             let listings = self.archiveListings
         {
-            observed.archives = await listings.listing(of: places, snapshots, loss: observed.archive?.loss)
+            observed.archives =
+                observed.storeTrouble == nil
+                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss) : listings.lastListing(of: places)
         }
         return observed
     }
 
     private func observeSnapshots(_ places: Places, _ observed: inout ObservedCluster) async {
         let (store, owner) = (self.store(places.backups), places.snapshotOwner)
-        if places.backups.isInBucket {
-            let look = await self.listings.look(at: places.backups, for: owner) { () throws(BackupError) in
-                try await store.list(of: owner)
-            }
-            observed.snapshots = look.snapshots
-            observed.storeTrouble = look.trouble
-        } else {
-            do throws(BackupError) {
-                observed.snapshots = try await store.list(of: owner)
-            } catch {
-                observed.storeTrouble = StoreTrouble(error)
-            }
+        let look = await self.listings(places.backups).look(at: places.backups, for: owner) { () throws(BackupError) in
+            try await store.list(of: owner)
         }
+        observed.snapshots = look.snapshots
+        observed.storeTrouble = look.trouble
         if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
     }
 

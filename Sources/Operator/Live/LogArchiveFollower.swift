@@ -6,12 +6,11 @@ internal import Recovery
 
 /// One cluster's archive and the watch stream that it is compared with, on a thread that may block.
 actor LogArchiveFollower {
-    private static let thread = WorkerThread(named: "archives")
-
+    private let thread: WorkerThread
     private let archiver: LogArchiver
     private var source: LogArchives.Source
     private var agreement = WatchAgreement()
-    /// The revision that the next watch starts from; 0 for the store's next one.
+    /// The revision that the next watch starts from; 0 until ``beginComparison(after:)``.
     private var nextRevision: Int64 = 0
     /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
     private var goal: Int64 = 0
@@ -30,9 +29,10 @@ actor LogArchiveFollower {
     private let disk: any Disk
     private var now = Timestamp(seconds: 0)
 
-    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe Self.thread.asUnownedSerialExecutor() }
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
-    init(_ source: LogArchives.Source, disk: any Disk) {
+    init(_ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread) {
+        self.thread = thread
         self.source = source
         self.disk = disk
         self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk)
@@ -104,6 +104,7 @@ actor LogArchiveFollower {
         observation.completeUntil = progress.completeUntil
         observation.began = progress.began
         observation.disagreement = self.local?.disagreement
+        observation.disagreementRevision = self.local?.disagreementRevision ?? .max
         observation.proof = proof
         if let before = self.local?.clusterID, !before.isEmpty, before != observation.clusterID {
             // Another cluster has taken its place: what the stream reported of the old one does not concern it.
@@ -115,6 +116,7 @@ actor LogArchiveFollower {
             if self.isReady { try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) }
         } catch {
             observation.disagreement = error.description
+            observation.disagreementRevision = error.revision
         }
         self.local = observation
     }
@@ -131,6 +133,13 @@ actor LogArchiveFollower {
         return (self.source.endpoints, self.source.credentials, self.nextRevision)
     }
 
+    /// Starts the comparison after the revision of a linearizable read. The revision that a watch reports will not do: a member
+    /// that lags reports an old one, and its stream would then repeat entries that were archived before the comparison began.
+    func beginComparison(after header: ResponseHeader) {
+        guard self.isReady, self.nextRevision == 0, String(header.clusterID, radix: 16) == self.local?.clusterID else { return }
+        self.nextRevision = header.revision + 1
+    }
+
     /// Receives a response of the watch stream.
     /// - Returns: Whether the stream has sent all that there was when it began.
     func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
@@ -140,14 +149,13 @@ actor LogArchiveFollower {
             self.agreement = WatchAgreement()
             return true
         }
+        // The stream belongs to the cluster before.
+        guard self.nextRevision > 0 else { return true }
         if response.created {
             self.goal = response.header.revision
             self.events = []
-            if self.nextRevision == 0 { self.nextRevision = self.goal + 1 }
             return self.nextRevision > self.goal
         }
-        // The stream belongs to the cluster before.
-        guard self.nextRevision > 0 else { return true }
         self.events += response.events
         guard !response.fragment else { return false }
         self.agreement.add(self.events, at: time)

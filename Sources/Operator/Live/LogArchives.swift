@@ -12,15 +12,18 @@ internal import Synchronization
 /// must tell the same. What to follow is said again at each look at a cluster, and what is not said any more is let go.
 ///
 /// Where the backup store is a bucket, an archive is written on this machine all the same, and sent from there. Each cluster
-/// has a thread for that, so that a bucket that does not answer holds up nothing else.
+/// has a thread for writing and one for sending, so that a store that does not answer holds up nothing else.
 public final class LogArchives: Sendable {
     private let disk: any Disk
     private let clock: any WallClock
     private let buckets: (any BackupStores)?
     private let tell: @Sendable (String) -> Void
     private let state = Mutex(State())
-    /// Those that send, by the directory that they send from. An executor lives as long as the program.
-    private let senders = Mutex<[String: WorkerThread]>([:])
+    /// By their name and the archive's directory. An executor lives as long as the program.
+    private let threads = Mutex<[[String]: WorkerThread]>([:])
+
+    /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
+    private static let patience: Duration = .milliseconds(250)
 
     private struct State {
         var leads = false
@@ -30,6 +33,7 @@ public final class LogArchives: Sendable {
     private struct Following {
         var route: Source.Route
         var follower: LogArchiveFollower
+        let latest = LatestObservation()
         var tasks: [Task<Void, Never>]
         /// Where the archive is sent to a bucket: who does, in which of the tasks.
         var sending: (sender: ArchiveSender, task: Task<Void, Never>)?
@@ -103,13 +107,13 @@ public final class LogArchives: Sendable {
             return Array(state.followed.values)
         }
         if limit > .zero { await self.sendRest(of: all, within: limit) }
-        for following in all { await Self.stop(following) }
+        for following in all { await self.stop(following) }
     }
 
     /// Stops archiving one cluster.
     func end(_ key: String) async {
         guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return }
-        await Self.stop(following)
+        await self.stop(following)
     }
 
     private func sendRest(of all: [Following], within limit: Duration) async {
@@ -130,14 +134,17 @@ public final class LogArchives: Sendable {
         for rest in rests { await rest.value }
     }
 
-    private static func stop(_ following: Following) async {
+    private func stop(_ following: Following) async {
         for task in following.tasks { task.cancel() }
-        await following.follower.close()
+        await within(RemoteListings.patience, self.clock) { [follower = following.follower] in await follower.close() }
     }
 
     /// The state of a cluster's archive; nil while none is followed.
     func observation(of key: String) async -> ArchiveObservation? {
-        await self.state.withLock { $0.followed[key]?.follower }?.observation
+        guard let following = self.state.withLock({ $0.followed[key] }) else { return nil }
+        return await following.latest.refresh(within: RemoteListings.patience, self.clock) { [follower = following.follower] in
+            await follower.observation
+        }
     }
 
     /// Archives a cluster's log from now on, and returns the state of the archive.
@@ -147,11 +154,11 @@ public final class LogArchives: Sendable {
             guard let following = state.followed[key], following.route != source.route else { return nil }
             return state.followed.removeValue(forKey: key)
         }
-        if let former { await Self.stop(former) }
-        let follower = self.state.withLock { state -> LogArchiveFollower? in
+        if let former { await self.stop(former) }
+        let following = self.state.withLock { state -> Following? in
             guard state.leads else { return nil }
-            if let following = state.followed[key] { return following.follower }
-            let follower = LogArchiveFollower(source, disk: self.disk)
+            if let following = state.followed[key] { return following }
+            let follower = LogArchiveFollower(source, disk: self.disk, on: self.thread(named: "archives", for: source.root))
             let sender = self.sender(for: source.route)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender?.settle() }
@@ -172,20 +179,26 @@ public final class LogArchives: Sendable {
                 sending = (sender, task)
             }
             state.followed[key] = Following(route: source.route, follower: follower, tasks: tasks, sending: sending)
-            return follower
+            return state.followed[key]
         }
-        guard let follower else { return nil }
-        return await follower.redirect(to: source)
+        guard let following else { return nil }
+        return await following.latest.refresh(within: Self.patience, self.clock) { [follower = following.follower] in
+            await follower.redirect(to: source)
+        }
     }
 
     private func sender(for route: Source.Route) -> ArchiveSender? {
         guard let bucket = route.bucket else { return nil }
-        let thread = self.senders.withLock { senders in
-            let thread = senders[route.root] ?? WorkerThread(named: "archives.send")
-            senders[route.root] = thread
+        let thread = self.thread(named: "archives.send", for: route.root)
+        return ArchiveSender(route, to: bucket, in: self.buckets, disk: self.disk, on: thread)
+    }
+
+    private func thread(named name: String, for root: String) -> WorkerThread {
+        self.threads.withLock { threads in
+            let thread = threads[[name, root]] ?? WorkerThread(named: name)
+            threads[[name, root]] = thread
             return thread
         }
-        return ArchiveSender(route, to: bucket, in: self.buckets, disk: self.disk, on: thread)
     }
 
     private static func send(
@@ -212,9 +225,13 @@ public final class LogArchives: Sendable {
     ) async {
         while !Task.isCancelled {
             if let (endpoints, credentials, revision) = await follower.nextWatch() {
-                let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
                 let connection = connector.connect(to: endpoints, timeout: .seconds(5), as: credentials)
-                await Self.stride(request, connection, follower, clock)
+                if revision > 0 {
+                    let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
+                    await Self.stride(request, connection, follower, clock)
+                } else if let read = try? await connection.range(RangeRequest(key: [0])) {
+                    await follower.beginComparison(after: read.header)
+                }
             }
             try? await clock.sleep(for: .seconds(1))
         }
@@ -235,5 +252,27 @@ public final class LogArchives: Sendable {
             for await _ in ends {}
             group.cancelAll()
         }
+    }
+}
+
+/// The last state that a follower reported, for callers that must not wait for its thread.
+private final class LatestObservation: Sendable {
+    private let state = Mutex<(value: ArchiveObservation?, isPending: Bool)>((nil, false))
+
+    /// Asks for a new state, unless the last request is still pending, and returns the newest one there is after `limit`.
+    func refresh(
+        within limit: Duration, _ clock: any WallClock, _ ask: @escaping @Sendable () async -> ArchiveObservation?
+    ) async -> ArchiveObservation? {
+        let wasPending = self.state.withLock { state in
+            defer { state.isPending = true }
+            return state.isPending
+        }
+        if !wasPending {
+            await within(limit, clock) {
+                let value = await ask()
+                self.state.withLock { $0 = (value, false) }
+            }
+        }
+        return self.state.withLock { $0.value }
     }
 }

@@ -2,14 +2,15 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// What backup stores across a network have listed. Whoever looks waits for an answer for a moment only: until there is one,
+/// What backup stores have listed. A directory may be on a file server, so it is treated like a bucket. Whoever looks waits for an answer for a moment only: until there is one,
 /// what was listed before counts, with its time. So a store that is away holds nobody up.
 final class RemoteListings: Sendable {
     typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
 
-    /// How long one look waits.
+    /// How long a store may take before that counts as a problem. A look waits so long if it has no usable listing.
     static let patience: Duration = .seconds(2)
-    /// How long an answer counts while this controller changes nothing there. Stores take money for each request.
+    /// How long a bucket's answer counts while this controller changes nothing there. Buckets charge for each request; a
+    /// directory is listed at every look.
     static let lifetime: Duration = .seconds(60)
     /// How long after an error the store is left alone.
     static let pause: Duration = .seconds(5)
@@ -37,25 +38,54 @@ final class RemoteListings: Sendable {
         var isNews = false
         /// How often this controller changed the store before it was asked.
         var changes = 0
+        /// The same for ``snapshots``.
+        var listedChanges = 0
 
         init(_ owner: SnapshotOwner) { self.owner = owner }
     }
 
-    /// By the path of the store.
+    /// Clusters may share a directory.
+    private struct Key: Hashable {
+        var path: String
+        var uid: String
+    }
+
     private struct State {
-        var seen: [String: Seen] = [:]
-        /// How often this controller changed it.
+        var seen: [Key: Seen] = [:]
+        /// How often this controller changed each store, by its path.
         var changes: [String: Int] = [:]
     }
 
     private let clock: any WallClock
     private let lifetime: Duration
+    private let patience: Duration
+    private let refreshPatience: Duration
+    private let isBounded: Bool
     private let state = Mutex(State())
 
-    /// - Parameter lifetime: Zero for those who want to see what is there now.
-    init(_ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime) {
+    /// - Parameters:
+    ///   - lifetime: Zero for those who want to see what is there now.
+    ///   - refreshPatience: How long a look waits when it only checks whether the last answer still holds.
+    ///   - isBounded: False to wait for every answer, however long it takes.
+    init(
+        _ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime, patience: Duration = RemoteListings.patience,
+        refreshPatience: Duration = .milliseconds(250), isBounded: Bool = true
+    ) {
         self.clock = clock
         self.lifetime = lifetime
+        self.patience = patience
+        self.refreshPatience = refreshPatience
+        self.isBounded = isBounded
+    }
+
+    /// Waits for work on a store, but no longer than `limit`. The work continues by itself then.
+    func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
+        guard self.isBounded else { return await work() }
+        await within(limit, self.clock, work)
+    }
+
+    func forget(_ uid: String) {
+        self.state.withLock { $0.seen = $0.seen.filter { $0.key.uid != uid } }
     }
 
     /// Says that this controller has changed a store, or tried to: it is asked again at the next look.
@@ -65,57 +95,62 @@ final class RemoteListings: Sendable {
 
     /// What a cluster has in a store.
     func look(at place: BackupPlace, for owner: SnapshotOwner, _ list: @escaping List) async -> Look {
-        if self.begin(place.path, owner) {
-            await within(Self.patience, self.clock) {
+        let key = Key(path: place.path, uid: owner.uid)
+        if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
+            await self.wait(atMost: patience) {
                 let answer: Result<SnapshotListing, BackupError>
                 do throws(BackupError) { answer = .success(try await list()) } catch { answer = .failure(error) }
-                self.receive(answer, place.path, owner)
+                self.receive(answer, key, owner)
             }
         }
-        return self.take(place.path)
+        return self.take(key)
     }
 
-    /// Whether the store is to be asked now.
-    private func begin(_ path: String, _ owner: SnapshotOwner) -> Bool {
+    /// - Returns: How long to wait for the answer; nil if the store is not to be asked now.
+    private func begin(_ key: Key, _ owner: SnapshotOwner, lifetime: Duration) -> Duration? {
         let (time, uptime) = (self.clock.now(), self.clock.uptime())
         return self.state.withLock { state in
-            var seen = state.seen[path].flatMap { $0.owner == owner ? $0 : nil } ?? Seen(owner)
-            guard !seen.isOut else { return false }
-            let changes = state.changes[path] ?? 0
-            if let askedAt = seen.askedAt, seen.changes == changes {
-                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? self.lifetime : min(self.lifetime, Self.pause)
-                if uptime - askedAt.uptime < lasts { return false }
+            var seen = state.seen[key].flatMap { $0.owner == owner ? $0 : nil } ?? Seen(owner)
+            guard !seen.isOut else { return nil }
+            let changes = state.changes[key.path] ?? 0
+            let isRefresh = seen.askedAt != nil && seen.changes == changes
+            if isRefresh, let askedAt = seen.askedAt {
+                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? lifetime : min(lifetime, Self.pause)
+                if uptime - askedAt.uptime < lasts { return nil }
             }
             seen.askedAt = (time, uptime)
             seen.isOut = true
             seen.changes = changes
-            state.seen[path] = seen
-            return true
+            state.seen[key] = seen
+            return isRefresh ? self.refreshPatience : self.patience
         }
     }
 
-    private func receive(_ answer: Result<SnapshotListing, BackupError>, _ path: String, _ owner: SnapshotOwner) {
+    private func receive(_ answer: Result<SnapshotListing, BackupError>, _ key: Key, _ owner: SnapshotOwner) {
         self.state.withLock { state in
-            guard var seen = state.seen[path], seen.owner == owner else { return }
+            guard var seen = state.seen[key], seen.owner == owner else { return }
             seen.isOut = false
             seen.isNews = true
             switch answer {
             case .success(let snapshots):
                 (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)
+                seen.listedChanges = seen.changes
             case .failure(let error): (seen.error, seen.erredAt) = (error, seen.askedAt?.time)
             }
-            state.seen[path] = seen
+            state.seen[key] = seen
         }
     }
 
-    private func take(_ path: String) -> Look {
-        let now = self.clock.now()
+    private func take(_ key: Key) -> Look {
+        let (now, uptime) = (self.clock.now(), self.clock.uptime())
         return self.state.withLock { state in
-            guard var seen = state.seen[path] else { return Look() }
-            defer { state.seen[path] = seen }
+            guard var seen = state.seen[key] else { return Look() }
+            defer { state.seen[key] = seen }
             seen.isNews = false
-            let silence = BackupError(.unavailable, "\(path): the store has not answered yet")
-            guard let error = seen.isOut ? seen.error ?? silence : seen.error else {
+            let silence = BackupError(.unavailable, "\(key.path): the store has not answered yet")
+            let isUsable = seen.snapshots != nil && seen.listedChanges == seen.changes
+            let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.patience)
+            guard let error = isLate ? seen.error ?? silence : seen.error else {
                 seen.troubledSince = nil
                 return Look(snapshots: seen.snapshots)
             }

@@ -8,6 +8,7 @@ internal import Runtimes
 /// the same code, so a plan and its result agree. Every call blocks, and changes no source.
 struct RestoreBuilder {
     let places: Places
+    let staged: StagedData
     let disk: any Disk
     let progress: ProgressReport?
 
@@ -59,8 +60,7 @@ struct RestoreBuilder {
     }
 
     private func sources(of question: TargetQuestion) throws -> Sources {
-        let work = StagedData(self.places.cluster, disk: self.disk).workDirectory
-        var request = RestoreRequest(from: [], to: work, target: question.target)
+        var request = RestoreRequest(from: [], to: self.staged.workDirectory, target: question.target)
         guard question.aside.isEmpty else {
             request.sources = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)
             return Sources(request: request)

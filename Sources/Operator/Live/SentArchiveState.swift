@@ -104,6 +104,7 @@ struct SentArchiveState: Sendable {
             seen = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
             seen.failure = local?.failure
             seen.disagreement = local?.disagreement
+            seen.disagreementRevision = local?.disagreementRevision ?? .max
         }
         seen.spool = local.map {
             SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)

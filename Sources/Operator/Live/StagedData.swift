@@ -11,6 +11,8 @@ struct StagedData {
     private let parent: String
     private let directory: String
     private let disk: any Disk
+    /// A cancelled build may still be running when the next one starts, so each has a work directory of its own.
+    private let workName = "work-\(String(UInt64.random(in: .min ... .max), radix: 16))"
 
     init(_ cluster: ClusterPlace, disk: any Disk) {
         self.parent = cluster.dataDirectory
@@ -18,8 +20,8 @@ struct StagedData {
         self.disk = disk
     }
 
-    /// Where a database is built. One restore is built at a time.
-    var workDirectory: String { "\(self.directory)/work" }
+    /// Where a database is built.
+    var workDirectory: String { "\(self.directory)/\(self.workName)" }
 
     /// Refuses if a database of this size would fill the disk, which members may use too.
     func requireSpace(for sizeBytes: Int64) throws(RecoveryError) {
@@ -29,11 +31,11 @@ struct StagedData {
     }
 
     /// Keeps a database that was built in the work directory, durably, in place of any other.
-    func keep(_ database: DatabaseFile, as name: String) throws(DiskError) {
-        let file = try self.disk.open(database.path, .readWrite)
+    func keep(_ database: String, as name: String) throws(DiskError) {
+        let file = try self.disk.open(database, .readWrite)
         try file.sync()
         try file.close()
-        try self.disk.rename(database.path, to: "\(self.directory)/\(name)")
+        try self.disk.rename(database, to: "\(self.directory)/\(name)")
         try self.disk.syncDirectory(self.directory)
         try self.remove { $0 != name }
     }
@@ -46,6 +48,11 @@ struct StagedData {
 
     /// Removes what was built in the work directory. A database that is kept stays.
     func removeWork() throws(DiskError) {
+        try self.remove { $0.hasPrefix(self.workName) }
+    }
+
+    /// Removes what builds that were cancelled or interrupted have left.
+    func removeAbandonedWork() throws(DiskError) {
         try self.remove { $0.hasPrefix("work") }
     }
 

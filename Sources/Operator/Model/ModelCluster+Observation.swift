@@ -86,7 +86,6 @@ extension ModelCluster {
         self.snapshots = observed.snapshots?.snapshots ?? []
         self.removed = observed.removed?.data ?? []
         for data in self.removed { self.removedClusters[data.path] = agreement?.id }
-        self.proof = observed.proof
         self.converge()
     }
 }

@@ -40,8 +40,8 @@ extension ModelCluster {
             self.removed.removeAll { data.contains($0) }
         case .discardStagedData:
             break
-        case .proveSnapshot(let manifest, let level, let order):
-            self.prove(manifest, level, order, now)
+        case .proveSnapshot(let manifest, let level, _):
+            return .verified(self.verify(manifest, level, now))
         case .resolveTarget(let question):
             return .resolved(self.resolve(question))
         case .restore(let member, let uri, let options):

@@ -3,10 +3,7 @@ internal import ClusterAPI
 internal import Platform
 
 extension ModelCluster {
-    /// Proves a snapshot, at once.
-    mutating func prove(
-        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ order: VerificationStatus.Order, _ now: Timestamp
-    ) {
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ now: Timestamp) -> SnapshotProof {
         var proof = SnapshotProof(manifest, level == .restore ? .restored : .checked, at: now)
         if let obstacle = self.proofObstacle {
             proof.result = .unknown
@@ -15,7 +12,7 @@ extension ModelCluster {
             proof.result = .damaged
             proof.message = "at byte 1: a bit is wrong"
         }
-        self.proof = .done(order, proof)
+        return proof
     }
 }
 

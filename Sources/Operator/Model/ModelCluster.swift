@@ -90,8 +90,7 @@ public struct ModelCluster: Sendable, Hashable {
     public var nodes: [Node] = []
     public var agreements: [Agreement] = []
     public var snapshots: [SnapshotManifest] = []
-    /// The proof that was begun last, the names of damaged snapshots, and why none can be proven now.
-    public var proof = ProofObservation.idle
+    /// The names of damaged snapshots, and why none can be verified now.
     public var damagedSnapshots: Set<String> = []
     public var proofObstacle: String?
     /// Whether the database that was built for a restore is gone when the restore needs it.
@@ -309,7 +308,6 @@ public struct ModelCluster: Sendable, Hashable {
         observed.removed = RemovedListing()
         observed.removed?.data = self.removed
         observed.snapshots = SnapshotListing(snapshots: self.snapshots, damaged: [:])
-        observed.proof = self.proof
         return observed
     }
 

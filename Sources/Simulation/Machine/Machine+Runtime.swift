@@ -76,6 +76,10 @@ extension Machine: Runtime {
             guard data != .lost else {
                 throw RuntimeError(.refused, "\(member) lost its data: it may only come back as a new member")
             }
+            guard cluster.engine.version != Self.brokenVersion else {
+                self.places[member]?.lastEngine = cluster.engine
+                throw RuntimeError(.startFailed, "\(member) ended at once")
+            }
             var configuration = self.configuration(place.place, options)
             configuration.level = MemberLevel.allCases.last { cluster.engine.version.hasPrefix($0.rawValue) } ?? .v35
             let process = place.process ?? self.cluster.add(configuration, on: self.disk)

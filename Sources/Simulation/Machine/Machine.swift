@@ -30,6 +30,9 @@ actor Machine {
         var isForeign = false
     }
 
+    /// A version of etcd that can be started, and exits at once.
+    static let brokenVersion = "3.6.999"
+
     let clock: VirtualClock
     /// A power cut leaves another one.
     private(set) var disk: SimulatedDisk
@@ -148,6 +151,11 @@ actor Machine {
     /// A process that runs and answers nobody any more.
     func hang(_ member: String) { self.places[member]?.process?.pausedUntil = .seconds(1 << 32) }
 
+    /// Suspends a process, or resumes it if `duration` is zero.
+    func pause(_ member: String, for duration: Duration) {
+        self.places[member]?.process?.pausedUntil = self.cluster.now + duration
+    }
+
     func kill(_ member: String) {
         guard let process = self.places[member]?.process, process.isUp else { return }
         self.cluster.end(process)
@@ -194,17 +202,21 @@ actor Machine {
         return acknowledged
     }
 
-    /// Writes one key again and again until members refuse, since their databases have reached their quota.
+    /// Writes until members refuse, since their databases have reached their quota.
+    /// - Parameter overwritesOneKey: Whether compaction frees the space again. Otherwise each write has a key of its own.
     /// - Returns: Whether they came to.
-    func fill() -> Bool {
-        for _ in 0..<500 {
+    func fill(overwritesOneKey: Bool = true) -> Bool {
+        for number in 0..<500 {
             // A client waits out an election, for as long as its request may take.
             let end = self.cluster.now + .seconds(7)
             while self.leader == nil, self.cluster.now < end { self.step() }
             guard let member = self.leader else { return false }
-            let put = PutRequest(key: Array("full".utf8), value: Array(repeating: 1, count: 32 << 10))
+            let key = overwritesOneKey ? "full" : "full\(number)"
+            let put = PutRequest(key: Array(key.utf8), value: Array(repeating: 1, count: 32 << 10))
             guard case .failure(.noSpace)? = self.ask(member, .put(put), timeout: .seconds(7)) else { continue }
-            while member.isUp, member.withCore({ $0.store.alarms.isEmpty }) == true { self.step() }
+            // Without quorum the alarm is never committed.
+            let deadline = self.cluster.now + .seconds(60)
+            while self.cluster.now < deadline, member.withCore({ $0.store.alarms.isEmpty }) == true { self.step() }
             return true
         }
         return false

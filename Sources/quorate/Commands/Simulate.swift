@@ -18,17 +18,21 @@ struct Simulate: AsyncParsableCommand {
             Clients write and read meanwhile, and what they saw is checked. A seed decides everything: the same seed gives \
             the same run and the same trace, on any machine. The exit code is 0 where every promise was kept.
 
+            With --only liveness, a third simulation runs instead: faults overlap with each other and with the controller's \
+            changes, and the controller must never stall.
+
             Examples:
               quorate simulate --seed 42
               quorate simulate --seed 42 --only clusters
+              quorate simulate --seed 42 --only liveness
               quorate simulate --seed 1 --count 1000 --quiet
               quorate simulate --seed 1 --seconds 480 --quiet --ledger results.ndjson
               quorate simulate --controller
             """)
 
-    /// The two simulations that a seed decides.
+    /// The simulations that a seed decides.
     enum Part: String, ExpressibleByArgument, CaseIterable {
-        case members, clusters
+        case members, clusters, liveness
     }
 
     @Option(help: "The first seed.")
@@ -40,7 +44,7 @@ struct Simulate: AsyncParsableCommand {
     @Option(help: "Continue with further seeds for this many seconds.")
     var seconds: Int64?
 
-    @Option(help: "Run only one of the two simulations: members alone, or clusters with their controller.")
+    @Option(help: "Run only one simulation: members alone, clusters with their controller, or the controller's liveness.")
     var only: Part?
 
     @Flag(help: "Print only runs that broke a promise, and the sum.")
@@ -81,13 +85,16 @@ struct Simulate: AsyncParsableCommand {
             var options = MemberSimulation.Options(seed: self.seed &+ sum.seeds)
             options.syncs = !self.withoutSync
             sum.seeds += 1
-            if self.only != .clusters {
+            if self.only == nil || self.only == .members {
                 let report = MemberSimulation.run(options)
                 self.show("\(report)", isOK: report.violations.isEmpty)
                 sum.add(report)
             }
             if self.only != .members {
-                let report = await ClusterSimulation.run(MachineOptions(seed: options.seed))
+                let report =
+                    self.only == .liveness
+                    ? await LivenessSimulation.run(seed: options.seed)
+                    : await ClusterSimulation.run(MachineOptions(seed: options.seed))
                 let story = self.quiet ? [] : report.story.map { "\n  \($0)" }
                 self.show("\(report)\(story.joined())", isOK: report.violations.isEmpty)
                 sum.add(report)
@@ -97,7 +104,8 @@ struct Simulate: AsyncParsableCommand {
         if sum.seeds > 1 { Terminal.write("\(sum.description(after: taken))\n", to: STDOUT_FILENO) }
         if let ledger { try self.append(sum.line(clock.now(), self.commit, taken), to: ledger) }
         guard sum.failed.isEmpty else {
-            let again = sum.failed.prefix(10).map { "quorate simulate --seed \($0)" }.joined(separator: "\n  ")
+            let only = self.only.map { " --only \($0.rawValue)" } ?? ""
+            let again = sum.failed.prefix(10).map { "quorate simulate --seed \($0)\(only)" }.joined(separator: "\n  ")
             throw CommandError(
                 .failed, "\(sum.failed.count) of \(sum.seeds) runs broke a promise; to see them again:\n  \(again)")
         }

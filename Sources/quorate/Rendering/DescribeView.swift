@@ -61,16 +61,19 @@ struct DescribeView {
     }
 
     private func operation() -> [String] {
-        guard let operation = self.cluster.status.operation else { return self.section("In flight", ["  nothing"]) }
+        let jobs = self.cluster.status.jobs.map { "  \($0.summary(at: self.now))" }
+        guard let operation = self.cluster.status.operation else {
+            return self.section("In flight", jobs.isEmpty ? ["  nothing"] : jobs)
+        }
         var lines = [
             "  \(operation.type.rawValue): \(operation.intent)",
             "  step \(operation.step), since \(self.moment(operation.startedAt))",
         ]
         if let member = operation.member { lines.append("  member \(member)") }
-        if let progress = operation.details["progress"] { lines.append("  \(progress)") }
+        if jobs.isEmpty, let progress = operation.details["progress"] { lines.append("  \(progress)") }
         let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.spec.replicas)
         if ready < wanted { lines.append("  \(ready) of \(Human.count(wanted, "member")) ready (\(ready * 100 / wanted) %)") }
-        return self.section("In flight", lines)
+        return self.section("In flight", lines + jobs)
     }
 
     private func blocked() -> [String] {
@@ -221,5 +224,16 @@ struct DescribeView {
     private func moment(_ time: Timestamp?) -> String {
         guard let time else { return "-" }
         return "\(time) (\(Human.age(self.now - time)) ago)"
+    }
+}
+
+extension JobStatus {
+    /// `Snapshot orders-1: running for 12s, streaming: 42 % (1.2 GiB of 2.9 GiB), about 17 s left, 102 MiB/s`
+    func summary(at now: Timestamp) -> String {
+        let parts = [
+            "running for \(Human.age(now - self.startedAt))", self.message,
+            self.bytesPerSecond.map { "\(Human.bytes($0))/s" } ?? "",
+        ]
+        return "\(self.type.rawValue) \(self.target): \(parts.filter { !$0.isEmpty }.joined(separator: ", "))"
     }
 }

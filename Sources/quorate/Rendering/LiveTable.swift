@@ -38,6 +38,9 @@ enum LiveTable {
             let progress = operation.details["progress"].map { ", \($0)" } ?? ""
             lines.append(("\(name): \(operation.intent) (\(operation.step), \(age)\(progress))", .yellow))
         }
+        for job in cluster.status.jobs where cluster.status.operation?.details["progress"] != job.message {
+            lines.append(("\(name): \(job.summary(at: now))", .yellow))
+        }
         for blocked in cluster.status.blocked {
             lines.append(("\(name): \(blocked.action) waits: \(blocked.reason); until \(blocked.unblockedWhen)", .yellow))
         }

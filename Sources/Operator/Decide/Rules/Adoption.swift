@@ -203,7 +203,8 @@ extension Draft {
         let behind = self.view.voters.filter { $0.isHealthy && self.lag(of: $0) > 1_000 }.map(\.name)
         guard behind.isEmpty else {
             self.block(
-                Self.takeOver, "\(behind.joined(separator: ", ")) not caught up", until: "every member is within 1,000 entries")
+                Self.takeOver, "\(behind.joined(separator: ", ")) not caught up", until: "every member is within 1,000 entries",
+                isTransient: true)
             return nil
         }
         let ranked = adopted.filter { !$0.isHealthy } + adopted.filter(\.isHealthy)
@@ -444,7 +445,8 @@ extension Draft {
         if !self.openRestores.isEmpty {
             self.block(
                 "Restore", "\(self.name) takes over a running cluster, whose old members would go on beside the restored data",
-                until: "every old member was replaced; a new cluster can have the data now, by its spec.bootstrap.restore")
+                until: "every old member was replaced; a new cluster can have the data now, by its spec.bootstrap.restore",
+                isTransient: true)
         }
         return true
     }
@@ -455,7 +457,7 @@ extension Draft {
         let silent = self.view.members.filter { $0.isAdopted && !$0.isHealthy }.map(\.name)
         let silence = silent.isEmpty ? "it has no leader that answers" : "\(silent.joined(separator: ", ")) do not answer"
         let reason = self.accessFailure ?? silence
-        self.block(Self.takeOver, reason, until: "a majority of its members is healthy")
+        self.block(Self.takeOver, reason, until: "a majority of its members is healthy", isTransient: true)
         return self.wait("The cluster that is being taken over shows no quorum: \(reason).", for: .seconds(1))
     }
 }

@@ -170,7 +170,7 @@ extension Draft {
         guard unproven.isEmpty else {
             self.block(
                 "ChangeAuthority", "\(unproven.map(\.name).joined(separator: ", ")) did not work with \(newest.id) yet",
-                until: "a connection to each member has proven that it does")
+                until: "a connection to each member has proven that it does", isTransient: true)
             return nil
         }
         if newest.signsSince == nil {

@@ -13,7 +13,9 @@ extension Draft {
         }
         // What has begun would stay half done: it goes on to its end first.
         if let operation = self.operation {
-            self.block("Release", "\(operation.type.rawValue) is under way: \(operation.intent)", until: "it is done")
+            self.block(
+                "Release", "\(operation.type.rawValue) is under way: \(operation.intent)", until: "it is done",
+                isTransient: true)
             return nil
         }
         if self.isAdopting {

@@ -13,6 +13,12 @@ extension Draft {
             self.begin(.delete, step: .stop, intent: "Delete the cluster; its data: \(self.spec.deletionPolicy.rawValue).")
         }
         if let failure = self.input.observed.runtimeFailure {
+            // Each of these is stored before the first member is made.
+            if self.status.token == nil, self.status.clusterID == nil, self.status.adoption == nil, self.status.members.isEmpty
+            {
+                self.operation?.step = .forget
+                return self.act(.forget, why: "The cluster never had a member.")
+            }
             self.block("Delete", failure, until: self.isInPods ? Self.sightOfPods : "the machine's processes can be seen")
             return self.wait(failure, for: .seconds(1))
         }
@@ -38,7 +44,7 @@ extension Draft {
         return self.act(.forget, why: why)
     }
 
-    private var finalSnapshotName: String {
+    var finalSnapshotName: String {
         DerivedName.name(self.name, "final-\((self.cluster.metadata.deletionTimestamp ?? self.now).namePart)")
     }
 

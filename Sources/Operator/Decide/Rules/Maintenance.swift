@@ -1,6 +1,7 @@
 internal import ClusterAPI
 internal import EtcdWire
 internal import Platform
+internal import Runtimes
 
 extension Draft {
     // MARK: Compaction
@@ -58,9 +59,10 @@ extension Draft {
             (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
                 && Self.isFragmented(member, rule)
         }
-        guard let next = waiting.first, let endpoint = next.endpoint else { return nil }
+        guard let next = waiting.first, let endpoint = next.endpoint, self.jobs[.defragmentation] == nil else { return nil }
         guard self.operation == nil, self.view.isQuorate, self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) else {
-            self.block("Defragment \(next.name)", "not every member is healthy", until: "every member is healthy")
+            self.block(
+                "Defragment \(next.name)", "not every member is healthy", until: "every member is healthy", isTransient: true)
             if self.input.cluster.status.blocked.allSatisfy({ $0.action != "Defragment \(next.name)" }) {
                 self.event("DefragmentationDeferred", "\(next.name): not every member is healthy.")
             }
@@ -162,6 +164,9 @@ extension Draft {
             self.begin(.freeSpace, step: .compact, intent: "Free space: compact, defragment, disarm.")
         }
         guard self.operation?.type == .defragment, let cycle = self.operation?.startedAt else { return nil }
+        if let member = self.jobs.defragmentingMember {
+            return self.wait("\(member) is being defragmented.", for: Self.jobInterval)
+        }
         if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
             return self.act(
                 .compact(revision: self.view.revision, via: self.view.endpoints), why: "Old revisions are the first to go.")
@@ -180,12 +185,19 @@ extension Draft {
     }
 
     private mutating func disarm(_ raised: [UInt64], since cycle: Timestamp) -> Turn? {
-        let full = self.view.listed.filter { Double($0.response?.dbSize ?? 0) >= 0.9 * Double(self.quota) }
+        // A member raises the alarm by the quota that it runs with, which is the spec's only after a restart.
+        func isFull(_ member: MemberView, at quota: Int64) -> Bool {
+            Double(member.response?.dbSize ?? 0) >= 0.9 * Double(quota)
+        }
+        let full = self.view.listed.filter { isFull($0, at: $0.process?.tuning?.quota ?? self.quota) }
         guard full.isEmpty else {
-            let names = full.map(\.name).joined(separator: ", ")
-            self.block(
-                "Disarm NOSPACE", "\(names) still above 90 % of the quota",
-                until: "keys are deleted, or spec.storage.quota is raised", since: cycle)
+            let reason = "\(full.map(\.name).joined(separator: ", ")) still above 90 % of the quota"
+            if full.contains(where: { isFull($0, at: self.quota) }) {
+                self.block("Disarm NOSPACE", reason, until: "keys are deleted, or spec.storage.quota is raised", since: cycle)
+            } else {
+                self.block(
+                    "Disarm NOSPACE", reason, until: "the members have been restarted with the new quota", isTransient: true)
+            }
             if self.now - cycle >= .seconds(600) { self.operation = nil }
             return nil
         }

@@ -138,8 +138,28 @@ extension Draft {
         if self.isInPods, isAway, let member, self.isOverdue(member) {
             return self.removeLearner(name, id: entry.id, "its pod has been away for too long")
         }
+        // One that could never be started is kept: another would fail in the same way.
+        if process.pid != nil || process.isUnseen || process.data == .present,
+            let silence = self.memory.absences.unhealthy[name]
+        {
+            if silence >= self.learnerTimeout {
+                self.memory.abandonedLearners += 1
+                return self.removeLearner(name, id: entry.id, "it has not been healthy for too long")
+            }
+            if silence >= Absences.patience, member?.response == nil {
+                self.block(
+                    "Promote \(name)", "it does not respond",
+                    until: "it responds, or is replaced after \(self.learnerTimeout.components.seconds) s", isTransient: true)
+            }
+        }
         if process.pid == nil { return self.startLearner(name) }
         return self.promoteWhenCaughtUp(name, id: entry.id)
+    }
+
+    /// How long a learner may be unhealthy before it is given up. It does not respond while it receives the database, so the
+    /// time doubles with each learner in a row that was given up.
+    private var learnerTimeout: Duration {
+        max(self.spec.recovery.memberLossReplaceAfter, .seconds(10)) * (1 << min(self.memory.abandonedLearners, 6))
     }
 
     private mutating func startLearner(_ name: String) -> Turn? {
@@ -162,7 +182,7 @@ extension Draft {
         let lag = leader.raftIndex > response.raftAppliedIndex ? leader.raftIndex - response.raftAppliedIndex : 0
         guard response.leader != 0, lag <= 1_000 else {
             self.memory.caughtUp[name] = nil
-            self.block("Promote \(name)", "it is \(lag) entries behind", until: "it is within 1,000 entries")
+            self.block("Promote \(name)", "it is \(lag) entries behind", until: "it is within 1,000 entries", isTransient: true)
             return self.wait("Waiting for \(name) to catch up: \(lag) entries to go.", for: .milliseconds(500))
         }
         self.memory.caughtUp[name, default: 0] += 1
@@ -177,6 +197,7 @@ extension Draft {
             return self.wait("Waiting for \(member.name) to follow the leader.")
         }
         self.memory.caughtUp[member.name] = nil
+        self.memory.abandonedLearners = 0
         self.event("MemberPromoted", "\(member.name) votes now.")
         if let old { self.event("MemberReplaced", "\(old) was replaced by \(member.name).") }
         return self.endOperation("\(member.name) is a member.")
@@ -213,7 +234,9 @@ extension Draft {
     mutating func allHealthy(toDo action: String) -> Bool {
         let sick = self.view.listed.filter { !$0.isHealthy }.map(\.name)
         guard !sick.isEmpty else { return true }
-        self.block(action, "\(sick.joined(separator: ", ")) not healthy", until: "every member is healthy, or replaced")
+        self.block(
+            action, "\(sick.joined(separator: ", ")) not healthy", until: "every member is healthy, or replaced",
+            isTransient: true)
         return false
     }
 
@@ -324,12 +347,12 @@ extension Draft {
         guard healthy.count >= ClusterView.quorum(of: rest.count) else {
             self.block(
                 action, "only \(healthy.count) of the \(rest.count) that would stay are healthy",
-                until: "a majority of those that stay is healthy")
+                until: "a majority of those that stay is healthy", isTransient: true)
             return false
         }
         if member.isHealthy, !member.isLost, healthy.count < rest.count {
             let sick = rest.filter { !$0.isHealthy }.map(\.name).joined(separator: ", ")
-            self.block(action, "\(sick) not healthy", until: "every other member is healthy")
+            self.block(action, "\(sick) not healthy", until: "every other member is healthy", isTransient: true)
             return false
         }
         return true

@@ -24,8 +24,11 @@ extension Draft {
                 starts.append(self.memberStart(member.name, self.joinOptions(for: member)))
             } else {
                 waiting = true
+                self.exitedMembers.insert(member.name)
                 let words = process.lastWords.map { ": \($0)" } ?? ""
-                self.block("Start \(member.name)", "it ended by itself\(words)", until: "it is started again after a pause")
+                self.block(
+                    "Start \(member.name)", "it ended by itself\(words)", until: "it is started again after a pause",
+                    isTransient: true)
             }
         }
         if !starts.isEmpty {
@@ -39,10 +42,14 @@ extension Draft {
 
     /// Whether a member's process should run: etcd lists it; or, with the list unknown, it has data or was listed last.
     private func belongs(_ member: MemberView) -> Bool {
+        // The stored intent may be behind etcd: a member that is being removed may still vote, and a learner may vote already.
+        let mayBeNeeded = !self.view.isQuorate && member.process?.data == .present
         switch self.operation?.change {
-        case .removeMember(member.name, _, _): return false
-        // Its start is a step of its addition.
-        case .addMember(member.name, _) where member.isLearner: return false
+        // At the later steps it was seen to have left etcd's list.
+        case .removeMember(member.name, _, _):
+            return mayBeNeeded && (self.operation?.step == .removeMember || self.operation?.step == .moveLeader)
+        // With quorum, its start is a step of its addition.
+        case .addMember(member.name, _) where member.isLearner: return mayBeNeeded
         default: break
         }
         if self.view.membershipKnown { return member.entry != nil }
@@ -79,6 +86,9 @@ extension Draft {
             || self.newPeerURL(of: member) != nil
     }
 
+    /// Whether no other change is in flight. Freeing space does not count: a restart with a larger quota may be its only way on.
+    var allowsRestarts: Bool { self.operation == nil || self.operation?.change == .freeSpace }
+
     /// Restarts members with another engine or changed options, and those that a person named: one at a time, the leader last
     /// and after it handed over, and only while every member is healthy and has caught up.
     mutating func updateMembers() -> Turn? {
@@ -86,7 +96,7 @@ extension Draft {
         let due = self.view.listed.filter {
             self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isOrderedToRestart($0)
         }
-        guard self.view.isQuorate, self.operation == nil, !due.isEmpty else { return nil }
+        guard self.view.isQuorate, self.allowsRestarts, !due.isEmpty else { return nil }
         let changesEngine = due.contains { self.runsOtherEngine($0) }
         let what =
             changesEngine
@@ -103,12 +113,14 @@ extension Draft {
         }
         guard sick.isEmpty else {
             let names = sick.map(\.name).joined(separator: ", ")
-            self.block(what, "\(names) not healthy", until: "every member is healthy")
+            self.block(what, "\(names) not healthy", until: "every member is healthy", isTransient: true)
             return nil
         }
         let behind = self.view.listed.filter { self.lag(of: $0) > 1_000 }.map(\.name)
         guard behind.isEmpty else {
-            self.block(what, "\(behind.joined(separator: ", ")) not caught up", until: "every member is within 1,000 entries")
+            self.block(
+                what, "\(behind.joined(separator: ", ")) not caught up", until: "every member is within 1,000 entries",
+                isTransient: true)
             return nil
         }
         if changesEngine, case .notYet(let turn) = self.prepareDowngrade(for: what) { return turn }

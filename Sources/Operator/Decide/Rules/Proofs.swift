@@ -24,7 +24,8 @@ extension Draft {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
             known.proofs.removeAll { !names.contains($0.snapshot) && $0 != damage }
         }
-        if case .done(let order, let proof) = self.input.observed.proof, order == known.underWay {
+        if let done = self.memory.verificationResult, done.request == known.underWay {
+            let proof = done.result
             known.underWay = nil
             self.tell(proof, known)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
@@ -62,7 +63,9 @@ extension Draft {
     mutating func removable(_ old: [SnapshotManifest]) -> [SnapshotManifest] {
         guard !old.isEmpty, let known = self.status.backup.verification else { return old }
         if let damage = known.damage {
-            self.block("Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has proven to be good")
+            self.block(
+                "Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has proven to be good", isTransient: true
+            )
             return []
         }
         return old.filter { $0.name != known.underWay?.snapshot }
@@ -70,15 +73,13 @@ extension Draft {
 
     // MARK: What is proven next
 
-    /// Begins the proof that is due. It goes on beside the turns.
+    /// Starts the verification that is due.
     mutating func proveSnapshots() -> Turn? {
         guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
-            self.input.observed.proof != .unseen
+            !self.input.isPlan
         else { return nil }
         self.orderProof(spec, snapshots)
-        guard let order = self.status.backup.verification?.underWay, self.input.observed.proof != .underWay(order) else {
-            return nil
-        }
+        guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
         guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
             // Somebody has removed it.
             self.status.backup.verification?.underWay = nil

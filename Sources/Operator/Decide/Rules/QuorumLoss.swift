@@ -130,7 +130,7 @@ extension Draft {
     private mutating func requestAutomaticRestore() -> Turn? {
         if let open = self.openRestores.first(where: { $0.spec.approved && !self.hasBegun($0) }) {
             if !open.status.message.isEmpty {
-                self.block("Restore", open.status.message, until: "it can be done: it is tried again")
+                self.block("Restore", open.status.message, until: "it can be done: it is tried again", isTransient: true)
             }
             // It begins only here, where the loss was proven just now: since it was asked for, members may have come back.
             if open.isAutomatic, let turn = self.attend(to: open) { return turn }

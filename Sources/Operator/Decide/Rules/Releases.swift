@@ -89,7 +89,7 @@ extension Draft {
         guard late.isEmpty else {
             self.block(
                 what, "the storage of \(late.joined(separator: ", ")) is not yet in the format of etcd \(wanted)",
-                until: "etcd has converted it, usually within 10 s")
+                until: "etcd has converted it, usually within 10 s", isTransient: true)
             return .notYet(nil)
         }
         return .ready
@@ -106,7 +106,7 @@ extension Draft {
         start.engine = last
         start.options.tuning.snapshotCount = 1
         // Where its program was replaced by the later one, that has to do: most logs are long past such entries.
-        let key = Action.restart(member: start, changes: Self.shortening, grace: .zero).retryKey
+        let key = Action.restart(member: start, changes: Self.shortening, grace: .zero).retryID
         return self.memory.failures[key]?.reason == "EngineMissing" ? nil : start
     }
 
@@ -121,17 +121,32 @@ extension Draft {
     /// not read the data, unless the cluster was prepared, and then ``updateMembers()`` restarts it.
     func engine(for member: MemberView?) -> EngineChoice {
         let wanted = self.wantedEngine
-        guard let last = member?.lastEngine else { return self.engineOfOthers(for: member) ?? wanted }
+        // An engine that exited before it wrote any data does not bind the member.
+        guard let last = member?.lastEngine, member?.process?.data != .empty else {
+            return self.engineOfOthers(for: member) ?? wanted
+        }
         if self.versionRefusal != nil { return last }
         // One that never answered as the later release is no part of it: perhaps it did not even start.
         let isLater = last.level > wanted.level && (member?.level ?? last.level) > wanted.level
         // Its log has to be shortened first, by a restart.
         let isBeforeLast = last.level < .withoutOlderStore && wanted.level >= .withoutOlderStore
-        guard isLater || isBeforeLast || !self.view.isQuorate else { return wanted }
+        let keepsLast = !self.view.isQuorate && member.map { !self.isUnusable(last, for: $0) } ?? true
+        guard isLater || isBeforeLast || keepsLast else { return wanted }
         // The machine may not have it any more: then both are tried in turn. One that cannot read the data ends at once.
-        let failures = self.memory.failures.filter { $0.key.hasPrefix("Start ") && $0.value.reason == "EngineMissing" }
+        let failures = self.memory.failures.filter { $0.key.kind == .start && $0.value.reason == "EngineMissing" }
         let missing = failures.values.map(\.count).max() ?? 0
         return missing.isMultiple(of: 2) ? last : wanted
+    }
+
+    /// Whether the engine that a member was last started with has failed, so that only the spec's can bring it back: an upgrade
+    /// never responded and the spec names the version that did, or the member keeps exiting before it responds.
+    private func isUnusable(_ last: EngineChoice, for member: MemberView) -> Bool {
+        if let responded = member.level, responded != last.level, responded == self.wantedEngine.level { return true }
+        let failedStarts = self.memory.failures.contains { id, failure in
+            id.kind == .start && id.subjects.contains(member.name) && failure.reason == "StartFailed" && failure.count >= 3
+        }
+        let isSilent = self.memory.absences.silent[member.name]?.isAfterStart == true
+        return failedStarts || isSilent && self.memory.restarts[member.name]?.count ?? 0 >= 3
     }
 
     /// What a new member runs where the cluster would not take the engine of the spec: the same as the others, with whom it is

@@ -82,9 +82,12 @@ extension Draft {
     private mutating func reportRestartDelay() {
         guard let restart = self.status.restart, !restart.waiting.isEmpty, !self.spec.paused else { return }
         if !self.view.isQuorate {
-            self.block(Self.restartOrdered, self.userRefusal ?? "no quorum", until: "a majority of the members is healthy")
-        } else if let operation = self.operation {
-            self.block(Self.restartOrdered, "another change is under way: \(operation.intent)", until: "it is done")
+            self.block(
+                Self.restartOrdered, self.userRefusal ?? "no quorum", until: "a majority of the members is healthy",
+                isTransient: true)
+        } else if let operation = self.operation, !self.allowsRestarts {
+            self.block(
+                Self.restartOrdered, "another change is under way: \(operation.intent)", until: "it is done", isTransient: true)
         }
     }
 

@@ -46,15 +46,33 @@ extension Draft {
             return self.begin(restore, with: choice)
         case .ask(let action, let why):
             self.memory.attended.insert(restore.metadata.name)
-            // Two previews of the same target are two questions, though their actions read the same.
-            self.memory.successes[action.description] = nil
-            return self.act(action, why: why, yielding: self.restoration != nil)
+            return self.build(restore, with: action, why: why)
         case .missing(let message) where restore.isAutomatic || self.awaitsStore:
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
             if restore.status.message != message { self.write(restore, .pending, message) }
         case .missing(let message): self.write(restore, .failed, message)
         }
         return nil
+    }
+
+    /// Starts the job that builds the data of a restore, or waits for it.
+    ///
+    /// A preview holds nothing up. While the data of an approved restore is built, members that exit are started again, and
+    /// nothing else is changed: the data would no longer be that of the cluster it replaces.
+    private mutating func build(_ restore: EtcdRestore, with action: Action, why: String) -> Turn? {
+        // A preview would read the old members' data while a restore moves it aside, which normally takes seconds.
+        if !restore.spec.approved, self.restoration != nil, self.holdsOldMembers, let since = self.operation?.startedAt,
+            self.now - since < .seconds(30)
+        {
+            return nil
+        }
+        // A refusal is asked about again, which is no sign that the action had no effect.
+        self.memory.successes[action.id] = nil
+        if let turn = self.act(action, why: why, yielding: true) { return turn }
+        guard restore.spec.approved, !restore.isAutomatic else { return nil }
+        let waiting = self.wait("The data of the restore \(restore.metadata.name) is being built.", for: Self.jobInterval)
+        if self.restoration != nil { return self.jobs[.restore] == nil ? nil : waiting }
+        return (self.status.clusterID == nil ? nil : self.startMembers()) ?? waiting
     }
 
     /// - Parameter kept: Members that a deleted cluster of this name left. The spec asks for other data, so theirs is moved
@@ -72,7 +90,7 @@ extension Draft {
             self.beginOperation(choice, for: nil)
             return self.takeRestoreStep()
         case .ask(let action, let why):
-            self.memory.successes[action.description] = nil
+            self.memory.successes[action.id] = nil
             return self.act(action, why: why)
         case .missing(let message):
             let without = kept.isEmpty ? "the cluster begins empty" : "the cluster starts with the data that was kept"
@@ -151,6 +169,8 @@ extension Draft {
         }
         self.begin(
             .restore(restoration), step: .stop, intent: "Restore revision \(restoration.revision) from \(choice.origin).")
+        // A preview of the cluster that is now replaced is built again later.
+        self.cancelJob(.restore)
         self.memory.movedAside = []
         self.memory.resolved[choice.question.asker] = nil
         self.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
@@ -269,7 +289,7 @@ extension Draft {
             return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data is gone again.")
         case .empty:
             let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
-            if let failure = self.memory.failures[action.retryKey], let name = restoration.request {
+            if let failure = self.memory.failures[action.retryID], let name = restoration.request {
                 // Other failures may pass, so they end only a restore whose request was deleted.
                 let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
                 if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {

@@ -79,8 +79,9 @@ extension Draft {
         let why =
             question.stagesData
             ? "The restored data is built in full before any member is stopped." : "A preview tries the restore on a copy."
-        guard let answer = self.memory.resolved[question.asker], answer.key == question.key else {
-            let failure = self.memory.failures[action.retryKey].flatMap { $0.isFinal(at: self.now) ? $0 : nil }
+        guard let answer = self.memory.resolved[question.asker], answer.question == action.id else {
+            if self.jobs[.restore]?.action.id == action.id { return .ask(action, why: why) }
+            let failure = self.memory.failures[action.retryID].flatMap { $0.isFinal(at: self.now) ? $0 : nil }
             return failure.map { .missing($0.message) } ?? .ask(action, why: why)
         }
         switch answer.resolution {

@@ -56,11 +56,9 @@ extension Draft {
         else { return }
         if restore.status.startedAt == nil { restore.status.startedAt = self.now }
         restore.status.report = restoration.report(artifact: artifact ?? restore.status.report?.artifact, restored)
-        let failure = self.memory.failures.filter { self.now - $0.value.last < .seconds(60) }.max {
-            $0.value.last < $1.value.last
-        }
+        let failure = self.memory.sortedFailures.last { self.now - $0.last < .seconds(60) }
         self.write(
-            restore, phase, failure.map { "\($0.key): \($0.value.message); it is tried again" } ?? self.operation?.intent ?? "")
+            restore, phase, failure.map { "\($0.action): \($0.message); it is tried again" } ?? self.operation?.intent ?? "")
     }
 
     mutating func write(_ restore: EtcdRestore, _ phase: RestorePhase, _ message: String) {

@@ -27,8 +27,7 @@ extension Draft {
 
     /// Whether a controller before this one told of it.
     private func wasUnseen(_ name: String) -> Bool {
-        guard let previous = self.cluster.status.members.first(where: { $0.name == name }) else { return false }
-        return previous.errors.contains(self.unseen(previous.host))
+        self.cluster.status.members.contains { $0.name == name && $0.isReportedUnreachable }
     }
 
     private mutating func tellSight(of member: String, at host: String, isUnseen: Bool) {

@@ -16,7 +16,14 @@ extension Draft {
 
     /// Takes the snapshots that were asked for, and asks for those that are due.
     private mutating func takeWantedSnapshots() -> Turn? {
-        self.completeSnapshots()
+        if let running = self.jobs[.snapshot]?.action {
+            for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
+                self.block(
+                    "Snapshot \(request.metadata.name)", "\(running.description) is running", until: "it is done",
+                    isTransient: true)
+            }
+            return nil
+        }
         if let pending = self.openSnapshots.first { return self.takeSnapshot(pending) }
         guard let backup = self.spec.backup, backup.schedule != nil || self.lacksBase else { return nil }
         guard !backup.suspend else {
@@ -38,7 +45,7 @@ extension Draft {
         return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil
     }
 
-    private var openSnapshots: [EtcdSnapshot] {
+    var openSnapshots: [EtcdSnapshot] {
         self.input.requests.snapshots.filter { snapshot in
             let written = self.snapshotWrites.first { $0.metadata.name == snapshot.metadata.name } ?? snapshot
             return written.status.phase == .pending || written.status.phase == .inProgress
@@ -46,9 +53,10 @@ extension Draft {
     }
 
     /// Completes the requests whose snapshot the store lists: such a snapshot is whole.
-    private mutating func completeSnapshots() {
+    mutating func completeSnapshots() {
         guard let listing = self.input.observed.snapshots else { return }
-        for var snapshot in self.input.requests.snapshots {
+        let running = self.jobs[.snapshot]?.action.id.subjects
+        for var snapshot in self.input.requests.snapshots where [snapshot.metadata.name] != running {
             guard let manifest = listing.snapshots.first(where: { $0.name == snapshot.metadata.name }) else { continue }
             snapshot.status.phase = .succeeded
             snapshot.status.artifact = manifest.artifact
@@ -65,7 +73,8 @@ extension Draft {
     private mutating func takeSnapshot(_ pending: EtcdSnapshot) -> Turn? {
         var pending = pending
         guard let source = self.snapshotSource(), let endpoint = source.endpoint else {
-            self.block("Snapshot \(pending.metadata.name)", "no healthy member", until: "a member is healthy")
+            self.block(
+                "Snapshot \(pending.metadata.name)", "no healthy member", until: "a member is healthy", isTransient: true)
             return nil
         }
         let trouble = self.input.observed.storeTrouble
@@ -85,7 +94,7 @@ extension Draft {
         }
         let labels = self.snapshotLabels(member: source.name)
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
-        if let failure = self.memory.failures[action.retryKey], failure.isFinal(at: self.now) {
+        if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
             pending.status.phase = .failed
             pending.status.reason = ""
             pending.status.message = failure.message
@@ -93,11 +102,11 @@ extension Draft {
             self.write(pending)
             self.status.backup.lastFailure = "\(pending.metadata.name): \(failure.message)"
             self.status.backup.failedSnapshots &+= 1
-            self.memory.failures[action.retryKey] = nil
+            self.memory.failures[action.retryID] = nil
             self.event("SnapshotFailed", "\(pending.metadata.name): \(failure.message)", .warning)
             return self.wait("Snapshot \(pending.metadata.name) failed.")
         }
-        let failure = self.memory.failures[action.retryKey].map { "\($0.message); it is tried again" }
+        let failure = self.memory.failures[action.retryID].map { "\($0.message); it is tried again" }
         let isNews = pending.status.phase != .inProgress || !pending.status.reason.isEmpty
         if isNews || failure.map({ $0 != pending.status.message }) ?? false {
             pending.status.phase = .inProgress
@@ -119,7 +128,8 @@ extension Draft {
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
     /// data directory is gone is asked only where all are such.
     private func snapshotSource() -> MemberView? {
-        let (all, differing) = (self.view.voters.filter(\.isHealthy), self.differing)
+        let all = self.view.voters.filter { $0.isHealthy && $0.name != self.jobs.defragmentingMember }
+        let differing = self.differing
         let right = all.filter { !differing.contains($0) }
         let serving = right.isEmpty ? all : right
         let healthy = self.hasCopy ? serving.filter { !$0.isLost } : serving
@@ -203,7 +213,7 @@ extension Draft {
 
     /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
     mutating func removeSnapshots() -> Turn? {
-        guard let backup = self.spec.backup, self.input.observed.snapshots != nil, self.operation == nil,
+        guard let backup = self.spec.backup, self.input.observed.snapshots != nil,
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
@@ -211,7 +221,9 @@ extension Draft {
         let old = self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot))
         // Only the archive shows which snapshots a recovery window begins with.
         if !old.isEmpty, let failure = self.input.observed.archives.failure {
-            self.block("Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be: it is tried again")
+            self.block(
+                "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be: it is tried again",
+                isTransient: true)
         }
         guard self.input.observed.archives.isCurrent else { return nil }
         guard !old.isEmpty else { return nil }

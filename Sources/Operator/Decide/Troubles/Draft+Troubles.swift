@@ -80,7 +80,7 @@ extension Conditions {
 // MARK: Members that differ
 
 extension Draft {
-    /// What the status says of a member that differs. A controller that has just begun knows it by that.
+    /// What the status says of a member that differs.
     static let differingData = "its data differs from that of the others"
 
     /// Voters whose data differs from that of a majority. Until a new controller has compared it, they are those of the status.
@@ -111,6 +111,6 @@ extension MemberView {
     /// Whether the status says so of this very member, and not of an earlier one of its name.
     fileprivate var wasDiffering: Bool {
         guard let previous = self.previous, let id = self.id, previous.id == String(id, radix: 16) else { return false }
-        return previous.errors.contains(Draft.differingData)
+        return previous.isReportedDifferent
     }
 }

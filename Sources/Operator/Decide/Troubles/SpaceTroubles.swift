@@ -11,7 +11,7 @@ extension TroubleKind {
         judge: { view in
             let (name, now) = (view.input.cluster.metadata.name, view.input.now)
             // Then the database is full, and that is told.
-            if view.input.hasSpaceAlarm { return nil }
+            if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
             let next = "Remove keys that nobody needs, or raise spec.storage.quota. quorate describe ec \(name) shows the sizes"
             let fragmented = Self.fragmented.detect(view.input)?.members ?? []
             // As in etcd's own alert.
@@ -183,14 +183,6 @@ extension FigureHistory {
                 begin = end
             }
             return (rate, span)
-        }
-    }
-}
-
-extension TroubleInput {
-    fileprivate var hasSpaceAlarm: Bool {
-        self.cluster.status.conditions.contains {
-            $0.type == "AlarmsActive" && $0.status == .true && $0.message.contains("NOSPACE")
         }
     }
 }

@@ -15,6 +15,9 @@ public struct ActionProgress: Sendable, Hashable {
         self.total = total
     }
 
+    /// Whether all bytes of the phase are processed, so that what remains reports no progress.
+    var isComplete: Bool { self.total.map { self.done >= $0 } ?? false }
+
     /// `streaming: 42 % (1.2 GiB of 2.9 GiB), about 12 s left`. A total that turned out wrong is left out.
     func text(after elapsed: Duration) -> String {
         guard let total = self.total, total > 0, (0...total).contains(self.done) else {
@@ -48,6 +51,26 @@ public struct ActionProgress: Sendable, Hashable {
     }
 }
 
+/// The progress of a job as the status shows it.
+public struct ProgressSample: Sendable, Hashable {
+    public var progress: ActionProgress
+    /// The time since the phase began.
+    public var elapsed: Duration
+
+    public init(_ progress: ActionProgress, elapsed: Duration) {
+        self.progress = progress
+        self.elapsed = elapsed
+    }
+
+    var text: String { self.progress.text(after: self.elapsed) }
+
+    /// Nil at the start of a phase.
+    var bytesPerSecond: Int64? {
+        guard self.elapsed >= .milliseconds(100) else { return nil }
+        return Int64(exactly: (Double(self.progress.done) / self.elapsed.inSeconds).rounded())
+    }
+}
+
 /// Limits how often progress is shown: not in the first second of an action, then once a second.
 struct ProgressMeter {
     /// Between two texts, and before the first.
@@ -64,13 +87,13 @@ struct ProgressMeter {
     }
 
     /// - Returns: What to show; nil when it is too early to show anything.
-    mutating func report(_ progress: ActionProgress, at now: Duration) -> String? {
+    mutating func report(_ progress: ActionProgress, at now: Duration) -> ProgressSample? {
         if progress.phase != self.phase {
             self.phase = progress.phase
             self.phaseStart = now
         }
         guard now - self.last >= Self.interval else { return nil }
         self.last = now
-        return progress.text(after: now - self.phaseStart)
+        return ProgressSample(progress, elapsed: now - self.phaseStart)
     }
 }
