@@ -128,11 +128,14 @@ struct ReconcilerTests {
     func hungSnapshot() async throws {
         let bench = try await Bench()
         try await bench.startSnapshot()
+        bench.hands.reports.continuation.yield(ActionProgress(phase: "streaming", done: 512, total: nil))
+        try await waitUntil("it is reported") { bench.hands.reported.load(ordering: .sequentiallyConsistent) == 1 }
         bench.hands.model.withLock { $0.change("orders-1") { $0.pid = nil } }
         try await bench.turn()
         #expect(bench.hands.model.withLock { $0.nodes[0].pid != nil })
         try await bench.turn(after: .seconds(60))
         #expect(try await bench.cluster().status.blocked.map(\.action) == ["TakeSnapshot s"])
+        #expect(try await bench.cluster().status.jobs.map(\.message) == ["streaming: 512 B"])
         try await bench.turn(after: .seconds(60))
         try await waitUntil("the job is cancelled") { bench.hands.wasCancelled.load(ordering: .sequentiallyConsistent) }
         #expect(try await bench.cluster().status.conditions.first { $0.type == "BackupReady" }?.reason == "Stalled")

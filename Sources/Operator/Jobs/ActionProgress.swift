@@ -76,6 +76,8 @@ struct ProgressMeter {
     /// Between two texts, and before the first.
     static let interval: Duration = .seconds(1)
 
+    /// The last report, whether or not it was shown.
+    private(set) var latest: ProgressSample?
     private var phase = ""
     private var phaseStart: Duration
     private var last: Duration
@@ -92,8 +94,9 @@ struct ProgressMeter {
             self.phase = progress.phase
             self.phaseStart = now
         }
+        self.latest = ProgressSample(progress, elapsed: now - self.phaseStart)
         guard now - self.last >= Self.interval else { return nil }
         self.last = now
-        return ProgressSample(progress, elapsed: now - self.phaseStart)
+        return self.latest
     }
 }

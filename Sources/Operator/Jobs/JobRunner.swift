@@ -82,6 +82,8 @@ final class JobRunner: Sendable {
             var job = entry.job
             job.isQueued = entry.handle == nil
             job.idleTime = job.isQueued ? .zero : now - entry.lastActivity
+            // The last report before a stall says where the job is stuck.
+            if job.idleTime >= ProgressMeter.interval { job.sample = entry.meter.latest }
             running[entry.kind] = job
         }
         return (running, own.compactMap { entry in entry.result.map { Completion(action: entry.job.action, result: $0) } })

@@ -36,7 +36,7 @@ public struct LiveEyes: Eyes {
         let buckets = RemoteListings(clock, lifetime: .zero, refreshPatience: RemoteListings.patience)
         self.init(
             runtime: runtime, connector: connector, store: store,
-            listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(20)) },
+            listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(5)) },
             archives: SeenArchives { await archives.observation(of: $0) },
             authorities: authorities, credentials: Credentials(), clock: clock, clientLooks: nil)
     }
