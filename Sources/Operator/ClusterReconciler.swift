@@ -9,7 +9,8 @@ internal import Synchronization
 /// Brings one cluster a step nearer to its spec each time: observes it, decides, stores what it is about to do, does it, and
 /// says when to come back. It may be killed between any two lines: what it keeps in memory, it can lose.
 ///
-/// Long actions run as background jobs (see ``Action/jobKind``): a turn starts one and returns, and a later turn gets its result.
+/// Long actions run as background jobs (see ``Action/jobKind``): a turn starts one and returns, and a later turn gets its
+/// result.
 public final class ClusterReconciler: Sendable {
     private let objects: ObjectStore
     private let hands: any Hands

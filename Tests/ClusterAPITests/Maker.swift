@@ -263,6 +263,15 @@ struct Maker {
         return member
     }
 
+    private mutating func job() -> JobStatus {
+        var job = JobStatus(type: self.pick(JobKind.allCases), target: self.text(), startedAt: self.time())
+        job.message = self.text()
+        job.doneBytes = self.maybe { $0.int() }
+        job.totalBytes = self.maybe { $0.int() }
+        job.bytesPerSecond = self.maybe { $0.int() }
+        return job
+    }
+
     private mutating func blocked() -> BlockedAction {
         BlockedAction(
             action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text(),
@@ -304,14 +313,7 @@ struct Maker {
         status.members = self.list { $0.member() }
         status.lastMemberNumber = self.int()
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
-        status.jobs = self.list { make in
-            var job = JobStatus(type: make.pick(JobKind.allCases), target: make.text(), startedAt: make.time())
-            job.message = make.text()
-            job.doneBytes = make.maybe { $0.int() }
-            job.totalBytes = make.maybe { $0.int() }
-            job.bytesPerSecond = make.maybe { $0.int() }
-            return job
-        }
+        status.jobs = self.list { $0.job() }
         status.backup.lastSnapshot = self.maybe { $0.artifact() }
         status.backup.oldestSnapshot = self.maybe { $0.time() }
         status.backup.lastVerified = self.maybe { $0.time() }

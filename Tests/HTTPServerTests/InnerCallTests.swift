@@ -162,7 +162,8 @@ struct InnerCallTests {
         }
     }
 
-    /// `LiveServer.run` shuts the server down again, and then its event loops. NIO traps on work that reaches a loop after that.
+    /// `LiveServer.run` shuts the server down again, and then its event loops. NIO traps on work that reaches a loop after
+    /// that.
     @Test("A second shutdown leaves no work on the event loops")
     func secondShutdown() async throws {
         for _ in 0..<300 {

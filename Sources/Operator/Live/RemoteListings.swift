@@ -2,8 +2,9 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// What backup stores have listed. A directory may be on a file server, so it is treated like a bucket. Whoever looks waits for an answer for a moment only: until there is one,
-/// what was listed before counts, with its time. So a store that is away holds nobody up.
+/// What backup stores have listed. A directory may be on a file server, so it is treated like a bucket. Whoever looks waits for
+/// an answer for a moment only: until there is one, what was listed before counts, with its time. So a store that is away holds
+/// nobody up.
 final class RemoteListings: Sendable {
     typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
 

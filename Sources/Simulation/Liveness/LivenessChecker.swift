@@ -42,9 +42,8 @@ struct LivenessChecker {
             self.brokenSince[promise] = since
             guard now - since > promise.bound, self.reported.insert(promise).inserted else { continue }
             let blocked = cluster.status.blocked.map { "\($0.action): \($0.reason)" }
-            self.violations.append(
-                "\(promise) is overdue after \(promise.bound): \(cluster.status.operation?.intent ?? "no operation"), \(blocked)"
-            )
+            let operation = cluster.status.operation?.intent ?? "no operation"
+            self.violations.append("\(promise) is overdue after \(promise.bound): \(operation), \(blocked)")
         }
     }
 

@@ -86,7 +86,8 @@ extension Draft {
             || self.newPeerURL(of: member) != nil
     }
 
-    /// Whether no other change is in flight. Freeing space does not count: a restart with a larger quota may be its only way on.
+    /// Whether no other change is in flight. Freeing space does not count: a restart with a larger quota may be its only way
+    /// on.
     var allowsRestarts: Bool { self.operation == nil || self.operation?.change == .freeSpace }
 
     /// Restarts members with another engine or changed options, and those that a person named: one at a time, the leader last
