@@ -35,6 +35,9 @@ enum Invariants {
                 violated("a member that lost its data was started as a new cluster")
             }
         }
+        if case .disarmNoSpace = action, let node = before.nodes.first(where: \.isOverQuota) {
+            violated("\(node.name) is still over its quota, and will raise the alarm again")
+        }
         if action == .deleteData, cluster.spec.deletionPolicy == .retain { violated("data was deleted that is to be kept") }
         if after.agreements.count(where: \.isQuorate) > 1 { violated("two clusters serve at once") }
         return found

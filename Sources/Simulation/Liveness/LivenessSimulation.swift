@@ -19,6 +19,8 @@ public struct LivenessSimulation {
     private var story: [String] = []
     /// A fault that waits for the controller to change a member, and the number of turns to let pass after that.
     private var pending: (fault: MemberFault, turns: Int)?
+    /// Whether a member is killed as soon as the controller runs a job.
+    private var killsDuringJob = false
     private var hasFilled = false
 
     private enum MemberFault {
@@ -79,6 +81,12 @@ public struct LivenessSimulation {
         _ = await self.runner.turn(Self.name)
         guard let cluster = await self.runner.cluster(Self.name) else { return }
         self.checker.check(await self.runner.world.standing, cluster, now: self.runner.clock.now())
+        if self.killsDuringJob, !cluster.status.jobs.isEmpty,
+            let member = cluster.status.members.randomElement(using: &self.random)
+        {
+            self.killsDuringJob = false
+            await self.inject(.kill, into: member.name)
+        }
         guard let (fault, turns) = self.pending, let member = cluster.status.operation?.member else { return }
         self.pending = turns > 0 ? (fault, turns - 1) : nil
         if turns == 0 { await self.inject(fault, into: member) }
@@ -103,6 +111,7 @@ public struct LivenessSimulation {
             self.runner.world.with { $0.isCrashed = true }
         case 8, 9:
             self.runner.hungJobs = self.runner.hungJobs.isEmpty ? [.snapshot, .retention] : []
+            self.killsDuringJob = !self.runner.hungJobs.isEmpty
             self.note(self.runner.hungJobs.isEmpty ? "the backup store responds again" : "the backup store hangs")
         case 10 where !self.hasFilled:
             self.hasFilled = true
@@ -139,6 +148,7 @@ public struct LivenessSimulation {
     private mutating func endFaults() async {
         self.note("the faults stop")
         self.pending = nil
+        self.killsDuringJob = false
         self.runner.hungJobs = []
         let quota: Int64 = self.hasFilled ? 16 << 20 : 2 << 20
         await self.runner.change(Self.name) { cluster in

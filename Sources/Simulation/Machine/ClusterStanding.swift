@@ -17,6 +17,8 @@ public struct ClusterStanding: Sendable, Hashable {
         /// Of its last run; 0 where there was none.
         public var clusterID: UInt64
         public var memberID: UInt64
+        /// Whether it responds, and its database fills the quota that it was started with.
+        var isOverQuota = false
     }
 
     /// What the member says that has applied most of one cluster's log.
@@ -52,7 +54,8 @@ extension Machine {
             ClusterStanding.Node(
                 name: place.place.name, isRunning: place.process?.isUp == true,
                 isHung: (place.process?.pausedUntil ?? .zero) > self.cluster.now, data: self.data(of: place),
-                engine: place.engine, clusterID: place.process?.clusterID ?? 0, memberID: place.process?.id ?? 0)
+                engine: place.engine, clusterID: place.process?.clusterID ?? 0, memberID: place.process?.id ?? 0,
+                isOverQuota: self.isOverQuota(place))
         }
         for clusterID in Set(standing.nodes.filter(\.isRunning).map(\.clusterID)).sorted() {
             standing.agreements.append(self.agreement(of: clusterID, standing.nodes))
@@ -60,6 +63,13 @@ extension Machine {
         let backups = (try? self.disk.list("\(Runner.baseDirectory)/backups/\(Scenario.cluster)")) ?? []
         standing.snapshots = backups.filter { $0.hasSuffix(".snapshot") }
         return standing
+    }
+
+    private func isOverQuota(_ place: Place) -> Bool {
+        guard let process = place.process, process.pausedUntil <= self.cluster.now, let quota = place.tuning?.quota,
+            let size = process.withCore({ $0.status().dbSize })
+        else { return false }
+        return size >= quota / 100 * 95
     }
 
     private func agreement(of clusterID: UInt64, _ nodes: [ClusterStanding.Node]) -> ClusterStanding.Agreement {
