@@ -118,6 +118,30 @@ struct JobTests {
         #expect(play.run { $0.actionNames.contains("Restore") })
     }
 
+    @Test("A restore that was requested without quorum is refused if quorum returns during its build")
+    func quorumReturns() {
+        var play = Self.play(slow: .restore)
+        play.step(for: .seconds(1))
+        for name in ["orders-1", "orders-2"] { play.model.change(name) { $0.pid = nil } }
+        play.requests.restores = [Self.restore("real", approved: true)]
+        play.step(for: .seconds(10))
+        #expect(play.actionNames == ["ResolveTarget", "Start"] && play.jobs.isEmpty && play.isSettled)
+        #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains("has quorum again") })
+    }
+
+    @Test("No snapshot is chosen for verification while retention removes some")
+    func verificationAfterRetention() {
+        var play = Self.play(slow: .retention)
+        play.requestSnapshot("second")
+        play.cluster.spec.backup?.retention.keepLast = 1
+        #expect(play.run { $0.jobs[.retention] != nil })
+        play.cluster.spec.backup?.verification = VerificationSpec(schedule: "* * * * *")
+        play.step(for: .seconds(90))
+        #expect(!play.actionNames.contains("ProveSnapshot"))
+        play.finishJob(.retention)
+        #expect(play.step().action?.id == ActionID(.proveSnapshot, ["second"]))
+    }
+
     @Test("While the data of a restored member is written, a deletion waits, however long that takes")
     func restoreWrite() {
         var play = Self.play(slow: .restore)

@@ -76,7 +76,9 @@ extension Draft {
     /// Starts the verification that is due.
     mutating func proveSnapshots() -> Turn? {
         guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
-            !self.input.isPlan
+            !self.input.isPlan,
+            // A snapshot that retention is removing is still listed, and must not be chosen.
+            self.jobs[.retention] == nil
         else { return nil }
         self.orderProof(spec, snapshots)
         guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }

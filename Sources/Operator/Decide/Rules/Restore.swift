@@ -14,6 +14,7 @@ extension Draft {
         let open = self.openRestores
         let askers = Set(open.map(\.metadata.name))
         self.memory.attended.formIntersection(askers)
+        self.memory.restoresAfterQuorumLoss.formIntersection(askers)
         self.memory.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
         for restore in open where !self.hasBegun(restore) && !restore.isAutomatic {
             if self.repeats(restore) {
@@ -32,6 +33,10 @@ extension Draft {
     mutating func attend(to restore: EtcdRestore) -> Turn? {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
+        // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
+        if self.view.isQuorate, self.memory.restoresAfterQuorumLoss.contains(restore.metadata.name) {
+            return self.outdate(restore, "\(self.name) has quorum again since it was requested, and would be stopped")
+        }
         if self.awaitsArchive(restore) {
             return restore.spec.approved ? self.wait("Waiting for the archive to catch up with the cluster.") : nil
         }
@@ -65,6 +70,11 @@ extension Draft {
             self.now - since < .seconds(30)
         {
             return nil
+        }
+        if restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
+            !self.isLossPassing
+        {
+            self.memory.restoresAfterQuorumLoss.insert(restore.metadata.name)
         }
         // A refusal is asked about again, which is no sign that the action had no effect.
         self.memory.successes[action.id] = nil
