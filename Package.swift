@@ -153,10 +153,11 @@ let network: [Target] = [
     room(
         "HTTPServer",
         [
-            "Platform", "Certificates",
+            "Platform", "Digests", "Certificates",
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOPosix", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "NIOWebSocket", package: "swift-nio"),
             .product(name: "NIOHPACK", package: "swift-nio-http2"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
         ]),
@@ -280,7 +281,7 @@ let network: [Target] = [
         "MemberTests",
         [
             "Platform", "EtcdWire", "Bolt", "WriteAheadLog", "EtcdAPI", "Certificates", "EtcdClient", "Raft", "HTTPServer",
-            "Store", "MemberCore", "Member", "TestSupport",
+            "Store", "MemberCore", "Member", "Gateway", "Recovery", "TestSupport",
             .product(name: "GRPCCore", package: "grpc-swift-2"),
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),

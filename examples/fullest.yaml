@@ -15,7 +15,7 @@ spec:
   engine:
     # Native, which is quorate itself, or Etcd. A change moves members over one by one, with their data.
     type: Etcd
-    # The API and disk level. Of Etcd 3.4 to 3.7, whichever patch is found, or one patch, such as 3.5.30; of Native 3.5 or 3.6.
+    # The API and disk level. Of Etcd 3.4 to 3.7, whichever patch is found, or one patch, such as 3.5.30; of Native 3.5 to 3.7.
     version: "3.5"
     # Looked through before PATH.
     binaryDirectory: /usr/local/lib/etcd-3.5
@@ -30,6 +30,8 @@ spec:
     hosts:
       names: [a, b, c]
       spreadBy: zone                 # a label of machines; members are spread over its values
+    # Each further member on the same host adds 100 to both. Any free ports when left out.
+    ports: {client: 2379, peer: 2380}
 
   storage:
     # The largest database a member may have. 2Gi, 100Mi, 1G, 1.5Gi, or a plain number of bytes.
@@ -40,6 +42,10 @@ spec:
     heartbeatInterval: 100ms
     electionTimeout: 1s              # at least five heartbeats, at most 50s
     snapshotCount: 10000             # log entries between etcd's own snapshots
+    maxRequestBytes: 1536Ki
+    maxTxnOps: 128
+    watchProgressNotifyInterval: 10m
+    extraArgs: [--log-level=warn]    # other flags of etcd, except those that the controller sets
 
   tls:                               # {} is enough: the controller issues and renews the certificates
     allowClearText: true             # while clients change over: they may also come without TLS, on the same port

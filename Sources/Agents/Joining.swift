@@ -168,6 +168,7 @@ private struct Door {
     func authority(of token: JoinToken) async throws(RuntimeError) -> String {
         var anybody = TLSConfiguration.makeClientConfiguration()
         anybody.certificateVerification = .none
+        anybody.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
         let answer = try await self.send(.GET, "/authority", [], anybody)
         if answer.status == 429 || answer.status == 503, let message = AgentMessage(received: answer.body) {
             throw try message.value(RuntimeError.self)

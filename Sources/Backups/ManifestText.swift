@@ -57,6 +57,7 @@ extension SnapshotManifest {
         ]
         if !self.labels.uid.isEmpty { object["clusterUID"] = .string(self.labels.uid) }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
+        if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
         return SealedText.write(object)
     }
@@ -85,6 +86,7 @@ extension SnapshotManifest {
             previous: try reader.text("previous"), previousName: try reader.text("previousName"),
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
+        self.labels.etcdVersion = reader.object["etcdVersion"]?.string
     }
 }
 

@@ -88,6 +88,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     public var takenAt: Timestamp
     /// What that member said of its keys; nil where it was not asked, or could not tell.
     public var memberHash: MemberHash?
+    /// The etcd release that the member reported, such as `3.5.30`; nil in older manifests.
+    public var etcdVersion: String?
 
     public init(cluster: String, uid: String = "", clusterID: String, member: String, takenAt: Timestamp) {
         self.cluster = cluster

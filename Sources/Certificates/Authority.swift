@@ -16,7 +16,7 @@ public struct Authority: Sendable {
 
     /// Whom a certificate is for.
     public struct Request: Sendable, Hashable {
-        /// The common name: with etcd's auth, the user.
+        /// The common name: with etcd's auth, the user. Empty for a certificate without one.
         public var name: String
         /// Names and addresses at which a server is reached.
         public var hosts: [String]
@@ -91,7 +91,7 @@ public struct Authority: Sendable {
                 version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: publicKey,
                 notValidBefore: max(now - .seconds(3600), self.facts.begins).date,
                 notValidAfter: min(request.ends, self.facts.ends).date, issuer: self.own.subject,
-                subject: try DistinguishedName { CommonName(request.name) },
+                subject: try Self.subject(named: request.name),
                 extensions: try Certificate.Extensions {
                     Critical(BasicConstraints.notCertificateAuthority)
                     Critical(KeyUsage(digitalSignature: true))
@@ -101,6 +101,11 @@ public struct Authority: Sendable {
                     SubjectKeyIdentifier(hash: publicKey)
                 }, issuerPrivateKey: self.key)
         }.text
+    }
+
+    /// RFC 5280 forbids an empty subject here, so a certificate without a common name gets another attribute.
+    private static func subject(named name: String) throws -> DistinguishedName {
+        try name.isEmpty ? DistinguishedName { OrganizationalUnitName("client") } : DistinguishedName { CommonName(name) }
     }
 
     /// This authority's name and key with the signature of an older one. Served behind a certificate, it leads those who know

@@ -32,11 +32,10 @@ public struct CertificateFacts: Sendable, Hashable {
 }
 
 extension DistinguishedName {
+    /// The last common name, unescaped, as Go's `crypto/x509` and so etcd read it: `app` of `CN=Users, CN=app`.
     var commonName: String? {
-        for part in self {
-            for attribute in part where attribute.type == .RDNAttributeType.commonName { return attribute.value.description }
-        }
-        return nil
+        let names = self.flatMap { $0 }.filter { $0.type == .RDNAttributeType.commonName }
+        return names.last.map { String($0.value) ?? $0.value.description }
     }
 }
 

@@ -63,7 +63,7 @@ public final class ClientSecurity: Sendable {
     /// - Parameter host: The name or address that was called. The server's certificate must be for it.
     /// - Parameter onRefusal: Told why the server is refused.
     public func makeHandler(
-        to host: String, onRefusal: @escaping @Sendable (CertificateError) -> Void = { _ in }
+        for channel: any Channel, to host: String, onRefusal: @escaping @Sendable (CertificateError) -> Void = { _ in }
     ) throws(CertificateError) -> NIOSSLClientHandler {
         let loaded = self.loaded()
         let name = IPAddressBytes(host) == nil ? host : nil
@@ -74,7 +74,7 @@ public final class ClientSecurity: Sendable {
             guard self.verifies else { return try NIOSSLClientHandler(context: loaded.context, serverHostname: name) }
             return try NIOSSLClientHandler(
                 context: loaded.context, serverHostname: name,
-                customVerificationCallbackWithMetadata: verification(rules) { refusal in
+                customVerificationCallbackWithMetadata: verification(rules, on: channel) { refusal in
                     self.refusal.withLock { $0 = refusal }
                     onRefusal(refusal)
                 })
@@ -90,7 +90,7 @@ public final class ClientSecurity: Sendable {
     public func secure(_ channel: any Channel, to host: String, timeout: TimeAmount) throws -> EventLoopFuture<Void> {
         let promise = channel.eventLoop.makePromise(of: Void.self)
         do {
-            let handler = try self.makeHandler(to: host) { promise.fail($0) }
+            let handler = try self.makeHandler(for: channel, to: host) { promise.fail($0) }
             let first = ChannelPipeline.SynchronousOperations.Position.first
             try channel.pipeline.syncOperations.addHandlers(
                 [handler, ClientHandshake(promise, timeout: timeout)], position: first)

@@ -1,6 +1,11 @@
 public import NIOSSL
 
 extension TLSConfiguration {
+    /// The signatures that the other side may use. BoringSSL's default lacks P-521 and Ed25519, which etcd accepts.
+    public static let acceptedSignatures: [SignatureAlgorithm] = [
+        .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384, .rsaPkcs1Sha384,
+        .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
+    ]
     /// For clients whose connections a library makes.
     ///
     /// - Parameters:
@@ -11,6 +16,7 @@ extension TLSConfiguration {
     ) throws(CertificateError) -> TLSConfiguration {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
+        configuration.verifySignatureAlgorithms = Self.acceptedSignatures
         do {
             if let authorities {
                 configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(Array(authorities.utf8)))

@@ -2,6 +2,7 @@ public import NIOCore
 public import NIOSSL
 public import Platform
 internal import SwiftASN1
+internal import Synchronization
 internal import X509
 
 /// TLS for the connections that a server accepts: who it is, and which clients it lets in. Files that change on disk are used
@@ -66,7 +67,8 @@ public final class ServerSecurity: Sendable {
             allowedHosts: self.rules.allowedHosts, address: self.rules.comparesAddress ? address : nil,
             revoked: loaded.material.revoked)
         return NIOSSLServerHandler(
-            context: loaded.context, customVerificationCallbackWithMetadata: verification(rules) { self.refuse(address, $0) })
+            context: loaded.context,
+            customVerificationCallbackWithMetadata: verification(rules, on: channel) { self.refuse(address, $0) })
     }
 
     /// Puts TLS in front of what stands at the end of a connection's pipeline: whatever is added behind sees clear text.
@@ -132,6 +134,8 @@ extension NIOSSLServerHandler {
 }
 
 func made(_ configuration: TLSConfiguration) throws(CertificateError) -> NIOSSLContext {
+    var configuration = configuration
+    configuration.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
     do { return try NIOSSLContext(configuration: configuration) } catch {
         throw CertificateError("the certificate, its key or the cipher suites cannot be used: \(error)")
     }
@@ -139,9 +143,12 @@ func made(_ configuration: TLSConfiguration) throws(CertificateError) -> NIOSSLC
 
 /// Decides on the event loop's behalf, elsewhere: a slow check holds up no other connection.
 func verification(
-    _ rules: PeerRules, onRefusal: @escaping @Sendable (CertificateError) -> Void
+    _ rules: PeerRules, on channel: any Channel, onRefusal: @escaping @Sendable (CertificateError) -> Void
 ) -> NIOSSLCustomVerificationCallbackWithMetadata {
-    { shown, verdict in
+    { [closed = channel.closeFuture] shown, verdict in
+        // The event loop may shut down once the connection is closed, and must not get the verdict then.
+        let pending = PendingVerdict(verdict)
+        closed.whenComplete { _ in pending.give(.failed) }
         Task {
             let chain = shown.compactMap { certificate in
                 (try? certificate.toDERBytes()).flatMap { try? Certificate(derEncoded: $0) }
@@ -149,7 +156,22 @@ func verification(
             let refusal =
                 chain.count == shown.count ? await rules.refusal(of: chain) : CertificateError("unreadable certificate")
             if let refusal { onRefusal(refusal) }
-            verdict.succeed(refusal == nil ? .certificateVerified(VerificationMetadata(nil)) : .failed)
+            pending.give(refusal == nil ? .certificateVerified(VerificationMetadata(nil)) : .failed)
+        }
+    }
+}
+
+/// The promise of a certificate check, which takes the first verdict and ignores later ones.
+private final class PendingVerdict: Sendable {
+    private let promise: Mutex<EventLoopPromise<NIOSSLVerificationResultWithMetadata>?>
+
+    init(_ promise: EventLoopPromise<NIOSSLVerificationResultWithMetadata>) { self.promise = Mutex(promise) }
+
+    func give(_ verdict: NIOSSLVerificationResultWithMetadata) {
+        // Handed to the loop under the lock, so that the loop cannot get past the connection's end meanwhile.
+        self.promise.withLock { promise in
+            guard let promise = promise.take() else { return }
+            promise.futureResult.eventLoop.execute { promise.succeed(verdict) }
         }
     }
 }

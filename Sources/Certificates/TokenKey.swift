@@ -3,7 +3,7 @@ internal import CryptoExtras
 internal import SwiftASN1
 internal import X509
 
-/// The methods of signing that etcd takes for tokens (RFC 7518, section 3).
+/// The methods of signing that etcd takes for tokens (RFC 7518, section 3, and RFC 8037).
 enum TokenMethod: String, CaseIterable, Sendable {
     case hs256 = "HS256"
     case hs384 = "HS384"
@@ -17,6 +17,7 @@ enum TokenMethod: String, CaseIterable, Sendable {
     case es256 = "ES256"
     case es384 = "ES384"
     case es512 = "ES512"
+    case edDSA = "EdDSA"
 }
 
 /// What tokens are signed and checked with.
@@ -68,6 +69,7 @@ struct TokenKey: Sendable {
         case .es256: try self.p256(secret, open)
         case .es384: try self.p384(secret, open)
         case .es512: try self.p521(secret, open)
+        case .edDSA: try self.ed25519(secret, open)
         }
     }
 
@@ -133,6 +135,16 @@ struct TokenKey: Sendable {
             verify: { key, signature, text in
                 key.isValidSignature(try P521.Signing.ECDSASignature(rawRepresentation: signature), for: text)
             })
+    }
+
+    private static func ed25519(_ secret: File?, _ open: File?) throws(CertificateError) -> TokenKey {
+        try self.keys(
+            secret, open, "an Ed25519 key",
+            private: { try Curve25519.Signing.PrivateKey(pemRepresentation: $0) },
+            public: { try Curve25519.Signing.PublicKey(pemRepresentation: $0) },
+            of: { $0.publicKey },
+            sign: { key, text in Array(try key.signature(for: text)) },
+            verify: { key, signature, text in key.isValidSignature(signature, for: text) })
     }
 
     /// The key of a pair whose files are there, one or both. The private one counts where there are two, as for etcd, which

@@ -2,7 +2,7 @@ internal import Domain
 
 extension Engine {
     /// The releases of etcd whose API and disk format the native engine can keep.
-    static let nativeVersions = ["3.5", "3.6"]
+    public static let nativeVersions = ["3.5", "3.6", "3.7"]
 
     /// Fills in the engine that the owner left out. An existing cluster keeps its engine where the version allows, so that no
     /// member changes engine unasked. A new cluster gets the standard one.
@@ -19,7 +19,7 @@ extension Engine {
 
     /// The native engine's version that is nearest to this one.
     public var nearestNativeVersion: String {
-        self.level < EtcdLevel(3, 6) ? "3.5" : "3.6"
+        Self.nativeVersions.contains("\(self.level)") ? "\(self.level)" : "3.5"
     }
 
     public var level: EtcdLevel { EtcdLevel(self.version) ?? EtcdLevel(3, 5) }

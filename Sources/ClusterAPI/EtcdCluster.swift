@@ -43,7 +43,7 @@ public struct EtcdClusterSpec: Sendable, Hashable {
 public struct Engine: Sendable, Hashable {
     /// Nil when the spec names none. Then a new cluster gets ``standard``, and an existing one keeps its own.
     public var type: EngineType?
-    /// The etcd API and disk level to keep: `3.4` to `3.7`, or an exact `3.5.1`. The native engine has 3.5 and 3.6.
+    /// The etcd API and disk level to keep: `3.4` to `3.7`, or an exact `3.5.1`. The native engine has 3.5 to 3.7.
     public var version = "3.5"
     /// Where to look for the engine's programs before `PATH`.
     public var binaryDirectory: String?
@@ -63,6 +63,8 @@ public struct RuntimeSpec: Sendable, Hashable {
     public var hosts: HostsSpec?
     /// Members in pods; nil elsewhere.
     public var kubernetes: KubernetesRuntimeSpec?
+    /// Nil for any free ports.
+    public var ports: MemberPorts?
 
     public var kind: RuntimeKind { self.kubernetes != nil ? .pods : self.hosts != nil ? .hosts : .processes }
 
@@ -124,6 +126,12 @@ public struct EtcdOptions: Sendable, Hashable {
     public var heartbeatInterval: Duration = .milliseconds(100)
     public var electionTimeout: Duration = .seconds(1)
     public var snapshotCount: Int = 10_000
+    /// Nil leaves etcd's default: 1.5 MiB, 128 operations and 10 minutes.
+    public var maxRequestBytes: Int64?
+    public var maxTxnOps: Int?
+    public var watchProgressNotifyInterval: Duration?
+    /// Further flags of etcd; see ``ExtraArgument``.
+    public var extraArgs: [String] = []
 
     public init() {}
 }

@@ -198,10 +198,19 @@ extension EtcdCluster: AdmittedResource {
         return changed == new
     }
 
-    /// The controller runs a program from this directory, so a client of the API must not choose it.
+    /// A client of the API must not choose a program or a file that members use.
     public static func refusals(fromAPI new: EtcdCluster, changing old: EtcdCluster?) -> [SpecError] {
         if new.spec.storage != old?.spec.storage, let refusal = new.spec.storage.refusal {
             return [.init("spec.storage.quota", refusal)]
+        }
+        let added = new.spec.options.extraArgs.filter { old?.spec.options.extraArgs.contains($0) != true }
+        if let flag = added.compactMap({ ExtraArgument($0) }).first(where: { !$0.isAllowedFromAPI }) {
+            return [
+                .init(
+                    "spec.options.extraArgs",
+                    "--\(flag.name) is allowed only in the files that `quorate run` was given, since it may name a file or an "
+                        + "address: put the spec among them, or leave the flag out")
+            ]
         }
         let directory = new.spec.engine.binaryDirectory
         guard directory != nil, directory != old?.spec.engine.binaryDirectory else { return [] }
@@ -225,6 +234,7 @@ extension EtcdCluster: AdmittedResource {
         let (before, after) = (old.spec.runtime.process, new.spec.runtime.process)
         if before.dataDirectory != after.dataDirectory { errors.append(.init("spec.runtime.process.dataDirectory", why)) }
         if before.host != after.host { errors.append(.init("spec.runtime.process.host", why)) }
+        if old.spec.runtime.ports != new.spec.runtime.ports { errors.append(.init("spec.runtime.ports", why)) }
         return errors + refusals
     }
 

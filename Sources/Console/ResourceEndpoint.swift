@@ -205,11 +205,12 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     }
 
     /// `{"name": "alice", "publicKey": "-----BEGIN PUBLIC KEY-----…"}`. The private key never comes here.
+    /// An empty name asks for a certificate without a common name.
     private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
         guard let certify = self.certify else { throw StatusError.unknownPath(request.target) }
         if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate has no dry run: leave out dryRun") }
         let body = try request.document()
-        guard let name = body["name"]?.string, !name.isEmpty, let key = body["publicKey"]?.string else {
+        guard let name = body["name"]?.string, let key = body["publicKey"]?.string else {
             throw StatusError.badRequest("the body must have a name and a publicKey")
         }
         do {

@@ -24,6 +24,8 @@ extension EtcdCluster {
         copy.spec.runtime.process.dataDirectory = "\(directory)/data"
         copy.spec.runtime.process.host = "127.0.0.1"
         copy.spec.engine.binaryDirectory = self.spec.engine.binaryDirectory.map(resolve)
+        // Such a flag may name a file or a port that the cluster itself uses.
+        copy.spec.options.extraArgs.removeAll { ExtraArgument($0)?.isAllowedFromAPI != true }
         copy.spec.bootstrap = nil
         if let snapshot {
             var bootstrap = BootstrapSpec()

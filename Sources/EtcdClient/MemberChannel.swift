@@ -186,8 +186,8 @@ extension MemberChannel {
             // A member waits for the entry that a token names, and one that came to this address with a new cluster waits in
             // vain: no answer may mean that.
             if error.error.code == .deadlineExceeded { login.forget(first) }
-            // Some releases say no more than this to a watch without a token.
-            let wantsLogin = error.error.needsLogin || first?.token == nil && error.error.code == .permissionDenied
+            // Without a token the caller is its certificate's common name, which may be no user, or one without rights.
+            let wantsLogin = error.error.needsLogin || first?.token == nil && error.error.needsUser
             guard wantsLogin else { throw error }
             login.forget(first)
             let second: MemberLogin.Pass

@@ -38,7 +38,7 @@ final class MemberTransport: Sendable {
                 // Pings are answered where bytes are frames: behind TLS.
                 try channel.pipeline.syncOperations.addHandler(PingResponder(onLeave: onLeave), position: .first)
                 guard let security else { return }
-                let handler = try security.makeHandler(to: endpoint.host)
+                let handler = try security.makeHandler(for: channel, to: endpoint.host)
                 try channel.pipeline.syncOperations.addHandler(handler, position: .first)
             }
         }

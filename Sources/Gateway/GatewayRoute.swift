@@ -42,6 +42,11 @@ public struct GatewayRoute: Sendable {
         return route
     }
 
+    /// Whether a path is that of a streaming call, which takes a streaming request body or a WebSocket.
+    public static func isStreaming(_ path: Substring) -> Bool {
+        (try? self.find(method: "POST", path: path)).map { $0.form != .unary } ?? false
+    }
+
     /// The request that a body has. An empty body is one without fields; what follows the first value is not looked at.
     public func message(fromJSON body: [UInt8]) throws(GatewayError) -> [UInt8] {
         var scanner = JSONScanner(body[...])

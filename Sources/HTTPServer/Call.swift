@@ -32,8 +32,10 @@ public struct CallContext: Sendable {
 final class ConnectedClient: Sendable {
     let peer: String
     let commonName: String?
+    let isSecure: Bool
 
-    init(peer: String, commonName: String? = nil) {
+    init(peer: String, commonName: String? = nil, isSecure: Bool = false) {
+        self.isSecure = isSecure
         self.peer = peer
         self.commonName = commonName
     }

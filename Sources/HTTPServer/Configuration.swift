@@ -9,6 +9,12 @@ public struct HTTPServerConfiguration: Sendable {
         case tcp(host: String, port: Int)
         /// A socket file of this path. One that is left over is replaced; one on which someone listens is not.
         case unix(path: String)
+
+        /// The IPv6 wildcard that a listener on `0.0.0.0` stands for too, as it does in etcd. Nil for other listeners.
+        public static func ipv6Counterpart(of bound: SocketAddress?) -> Address? {
+            guard bound?.ipAddress == "0.0.0.0", let port = bound?.port else { return nil }
+            return .tcp(host: "::", port: port)
+        }
     }
 
     public var addresses: [Address]
@@ -20,6 +26,8 @@ public struct HTTPServerConfiguration: Sendable {
     public var farewell = GRPCStatus(.unavailable, "the server is shutting down")
     /// Whether ``CallCounts`` tells how long calls took. It costs two looks at the clock for each.
     public var timesCalls = false
+    /// Whether the handler takes requests for a path before their body has ended; see ``HTTP1Request/bodyStream``.
+    public var streamsBody: @Sendable (_ path: Substring) -> Bool = { _ in false }
 
     public init(addresses: [Address]) {
         self.addresses = addresses

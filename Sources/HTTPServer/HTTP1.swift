@@ -13,6 +13,13 @@ public struct HTTP1Request: Sendable {
     public var peer: String
     /// Of the client, while it has not the whole answer.
     public let departure = Departure()
+    /// Whether it came over TLS.
+    public var isSecure = false
+    /// Set in place of ``body`` where ``HTTPServerConfiguration/streamsBody`` says so and the body's length is not known.
+    public var bodyStream: RequestBodyStream?
+    /// Whether it opens a WebSocket, whose messages are the lines of ``bodyStream``. A response with status 101 and a streaming
+    /// body accepts that.
+    public var opensWebSocket = false
 
     public var path: Substring {
         self.target.prefix { $0 != "?" }

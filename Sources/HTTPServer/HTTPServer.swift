@@ -89,10 +89,20 @@ public final class HTTPServer: Sendable {
         if opens { self.state.withLock { $0.isOpen = true } }
         var listeners: [any Channel] = []
         do {
-            for address in self.configuration.addresses { listeners.append(try await self.listen(address)) }
+            for address in self.configuration.addresses {
+                listeners.append(try await self.listen(address, self.configuration.security[address]))
+            }
         } catch {
             for listener in listeners { try? await listener.close() }
             throw error
+        }
+        let bound = listeners.map(\.localAddress)
+        for (address, local) in zip(self.configuration.addresses, bound) {
+            // The host may have no IPv6, or the port may be in use there.
+            guard let wildcard = HTTPServerConfiguration.Address.ipv6Counterpart(of: local),
+                let listener = try? await self.listen(wildcard, self.configuration.security[address], isIPv6Only: true)
+            else { continue }
+            listeners.append(listener)
         }
         let ticks = self.mailboxes.map { mailbox in
             mailbox.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
@@ -106,7 +116,7 @@ public final class HTTPServer: Sendable {
             return state.isOpen
         }
         if isOpen { Self.open(listeners) }
-        return listeners.compactMap(\.localAddress)
+        return bound.compactMap(\.self)
     }
 
     /// Takes the connections that wait, and those to come.
@@ -180,9 +190,10 @@ public final class HTTPServer: Sendable {
 
     // MARK: Listening
 
-    private func listen(_ address: HTTPServerConfiguration.Address) async throws -> any Channel {
-        let security = self.configuration.security[address]
-        let bootstrap = ServerBootstrap(group: self.group)
+    private func listen(
+        _ address: HTTPServerConfiguration.Address, _ security: HTTPServerConfiguration.Security?, isIPv6Only: Bool = false
+    ) async throws -> any Channel {
+        var bootstrap = ServerBootstrap(group: self.group)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.autoRead, value: false)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -190,6 +201,10 @@ public final class HTTPServer: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try self.accept(channel, security) }
             }
+        if isIPv6Only {
+            bootstrap = bootstrap.serverChannelOption(
+                ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: 1)
+        }
         switch address {
         case .tcp(let host, let port):
             return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1).bind(host: host, port: port).get()
@@ -270,16 +285,17 @@ public final class HTTPServer: Sendable {
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         let handler = HTTP1Channel(
-            answer, limits: self.configuration.limits, connections: connections, gate: self.gate(of: connections), place: place,
-            peer: Self.text(channel.remoteAddress), presence: presence)
+            answer, configuration: self.configuration, connections: connections, gate: self.gate(of: connections), place: place,
+            client: Self.client(channel), presence: presence)
         try channel.pipeline.syncOperations.addHandler(handler)
     }
 
     private func rpc(_ channel: any Channel, _ place: RPCConnection.Place, _ connections: LoopConnections) -> RPCConnection {
         let (gate, bound) = (self.gate(of: connections), NIOLoopBound(connections, eventLoop: channel.eventLoop))
-        let plain = PlainRequests.Service(handler: self.http1) { turn, gone in
+        var plain = PlainRequests.Service(handler: self.http1) { turn, gone in
             if !gate.execute({ if !bound.value.turn(place, turn) { gone() } }) { gone() }
         }
+        plain.streamsBody = self.configuration.streamsBody
         return RPCConnection(
             configuration: self.configuration, methods: self.methods, place: place, client: Self.client(channel),
             counter: connections.counter, plain: plain, now: .now())
@@ -300,7 +316,7 @@ public final class HTTPServer: Sendable {
     /// Asked for once the client has begun to speak: it has shown its certificate by then.
     private static func client(_ channel: any Channel) -> ConnectedClient {
         let tls = try? channel.pipeline.syncOperations.handler(type: NIOSSLServerHandler.self)
-        return ConnectedClient(peer: self.text(channel.remoteAddress), commonName: tls?.clientName)
+        return ConnectedClient(peer: self.text(channel.remoteAddress), commonName: tls?.clientName, isSecure: tls != nil)
     }
 
     /// As Go prints a remote address.

@@ -7,6 +7,12 @@ public protocol Eyes: Sendable {
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
     /// See ``RuntimeReader/unusedMarks(of:)``.
     func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
+    /// Why members cannot be restarted with the engine of the spec; see ``RuntimeReader/checkEngine(of:)``.
+    func engineRefusal(of cluster: EtcdCluster) async -> String?
+}
+
+extension Eyes {
+    public func engineRefusal(of cluster: EtcdCluster) async -> String? { nil }
 }
 
 /// How the operator observes a cluster and carries out an action: on the machine in production, in a simulation in tests.

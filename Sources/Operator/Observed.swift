@@ -39,6 +39,10 @@ public struct ObservedCluster: Sendable, Hashable {
     public var alarms: [AlarmMember]?
     /// The last comparison of members' data; nil where there was none yet.
     public var comparison: DataComparison?
+    /// Whether voters of different engines or releases have the same data. Nil if all are alike, and in a plan.
+    public var migration: MigrationResult?
+    /// Why members cannot be restarted with the engine of the spec. Only a plan looks: a restart checks it by itself.
+    public var engineRefusal: String?
     /// Nil when the cluster has no backup store, or it could not be read.
     public var snapshots: SnapshotListing?
     /// The state of the log's archive; nil when the spec asks for none.

@@ -33,6 +33,7 @@ public enum Planner {
             guard let outcome = try? model.perform(action, now: input.now) else { break }
             input.memory.record(outcome, of: action, at: input.now)
             input.observed = model.observe(input.cluster)
+            input.observed.engineRefusal = start.observed.engineRefusal
             steps.append(
                 PlanStep(
                     action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),

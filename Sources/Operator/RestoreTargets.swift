@@ -24,6 +24,8 @@ public struct TargetQuestion: Sendable, Hashable {
     public var allowsDamagedLog = false
     /// Whether the restored data is kept for the restore. Otherwise this is a preview, which keeps nothing.
     public var stagesData = false
+    /// The releases that the members of the replaced cluster reported last.
+    public var releases: [String] = []
 
     public init(asker: String, target: RestoreTarget, snapshots: [SnapshotManifest], clusterID: String, from: String? = nil) {
         self.asker = asker

@@ -45,8 +45,7 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
     /// - Parameter place: Where it stands, for people.
     public static func read(_ bytes: [UInt8], from place: String) throws(ActionError) -> String {
         var bytes = bytes[...]
-        if bytes.last == 0x0A { bytes.removeLast() }
-        if bytes.last == 0x0D { bytes.removeLast() }
+        while bytes.last == 0x0A || bytes.last == 0x0D { bytes.removeLast() }
         let refusal: String?
         switch bytes.count {
         case 0: refusal = "is empty"

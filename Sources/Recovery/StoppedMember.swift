@@ -16,6 +16,13 @@ public struct StoppedMember {
     /// The members as the database's rows have them, and as they are.
     private let (rows, current): (V2Membership, V2Membership)
 
+    /// Finds what ``prepare(_:for:disk:)`` cannot clear. It only reads, so the member may still be running.
+    /// - Returns: Why the release must not be started on the data; nil if nothing was found.
+    public static func check(_ directory: String, for version: String, disk: any Disk) -> String? {
+        guard let release = DataVersion(version), release >= .first36 else { return nil }
+        return (try? ReleaseFit.read(directory, disk: disk, readsDatabase: false))?.v2.refusal
+    }
+
     /// Does what a later release needs of a member's data, where that can be done.
     /// - Parameter version: Such as `3.7.1`. For releases up to 3.5 nothing is done.
     /// - Returns: Why the release must not be started on it; nil where it may.
@@ -34,11 +41,13 @@ public struct StoppedMember {
     ) throws(RecoveryError) -> String? {
         let member = try StoppedMember(directory, disk: disk)
         try member.correctRows()
-        let newest = try ReleaseFit.read(directory, disk: disk).newest
-        guard let newest, release > newest else { return nil }
+        let before = try ReleaseFit.read(directory, disk: disk)
+        guard let newest = before.newest, release > newest else { return nil }
+        // The new snapshot has the members alone.
+        if let refusal = before.v2.refusal { return refusal }
         try member.takeSnapshot()
         let fit = try ReleaseFit.read(directory, disk: disk)
-        return fit.newest == nil ? nil : fit.refusal(of: release)
+        return fit.newest.map { release > $0 } == true ? fit.refusal(of: release) : nil
     }
 
     /// Reads the log, and the database's rows of members.

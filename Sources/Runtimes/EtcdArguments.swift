@@ -17,7 +17,6 @@ func etcdArguments(
     func name(_ member: String) -> String { member == place.name ? taken?.name ?? member : member }
     let kept = taken?.urls(options.security)
     let flags: [(name: String, value: String)] = [
-        ("name", name(place.name)),
         ("data-dir", place.dataDirectory),
         ("listen-client-urls", kept?.listenClients ?? listening(clientURLs)),
         ("advertise-client-urls", kept?.clients ?? clientURLs.joined(separator: ",")),
@@ -33,7 +32,6 @@ func etcdArguments(
         ("heartbeat-interval", milliseconds(options.tuning.heartbeatInterval)),
         ("election-timeout", milliseconds(options.tuning.electionTimeout)),
         ("snapshot-count", String(options.tuning.snapshotCount)),
-        ("log-level", "info"),
     ]
     // Without this, 3.4 would use its old log format, and the journal where there is one.
     let log = engine.type == .etcd ? [("logger", "zap"), ("log-outputs", "stderr")] : []
@@ -43,7 +41,13 @@ func etcdArguments(
     let security = options.security?.flags(in: directory) ?? []
     // Go takes the value of a switch only behind an equals sign.
     let others = taken?.flags(for: engine, options.security) ?? []
-    return others + (flags + log).flatMap { ["--" + $0.name, $0.value] }
+    let extra = (options.tuning.flags ?? []).map { flag in
+        let isExperimental = flag.hasPrefix(MemberTuning.watchProgressFlag) && !engine.isAtLeast(3, 6)
+        return isExperimental ? "--experimental-" + flag.dropFirst(2) : flag
+    }
+    let level = extra.contains { $0.hasPrefix("--log-level=") } ? [] : [("log-level", "info")]
+    // The spec's flags stand between these two, where they are read back.
+    return others + ["--name", name(place.name)] + extra + (flags + level + log).flatMap { ["--" + $0.name, $0.value] }
         + health + security.map { "--\($0.name)=\($0.value)" }
         + ["--strict-reconfig-check=true"] + check
 }
@@ -56,11 +60,14 @@ extension MemberTuning {
             return Int64(arguments[index + 1])
         }
         guard let quota = value("quota-backend-bytes"), let heartbeat = value("heartbeat-interval"),
-            let election = value("election-timeout"), let count = value("snapshot-count")
+            let election = value("election-timeout"), let count = value("snapshot-count"),
+            let name = arguments.firstIndex(of: "--name")
         else { return nil }
+        let extra = arguments.dropFirst(name + 2).prefix { $0 != "--data-dir" }
+        let experimental = "--experimental-" + Self.watchProgressFlag.dropFirst(2)
         self.init(
             quota: quota, heartbeatInterval: .milliseconds(heartbeat), electionTimeout: .milliseconds(election),
-            snapshotCount: Int(clamping: count))
+            snapshotCount: Int(clamping: count), flags: extra.map { $0.replacing(experimental, with: Self.watchProgressFlag) })
     }
 }
 

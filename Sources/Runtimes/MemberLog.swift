@@ -49,7 +49,8 @@ struct MemberLog: Sendable {
     /// The last errors of the last run, and its last lines that are no log lines, such as a panic.
     func lastWords(count: Int = 3) throws(DiskError) -> [String] {
         guard let info = try self.disk.stat(self.path) else { return [] }
-        let window: Int64 = 64 << 10
+        // A fatal error of Go is followed by the stacks of all goroutines.
+        let window: Int64 = 256 << 10
         let file = try self.disk.open(self.path, .read)
         let bytes = try file.read(at: max(0, info.size - window), count: Int(window))
         try file.close()
@@ -58,12 +59,18 @@ struct MemberLog: Sendable {
         for line in bytes.split(separator: UInt8(ascii: "\n")).dropFirst(info.size > window ? 1 : 0).reversed() {
             guard let parsed = try? JSONDecoder().decode(Line.self, from: Data(line)) else {
                 let text = String(decoding: line.prefix(500), as: UTF8.self)
-                // A trap of the native engine. The trace after it says less.
-                words = text.contains("Fatal error: ") ? [text] : words + [text]
+                // A trap of the native engine, or a panic of etcd. The stack trace after it says less.
+                let isCause = text.contains("Fatal error: ") || text.hasPrefix("panic: ") || text.hasPrefix("fatal error: ")
+                words = isCause ? [text] : words + [text]
                 continue
             }
             if parsed.caller == Self.caller { break }
-            if ["error", "dpanic", "panic", "fatal"].contains(parsed.level) { words.append(parsed.words) }
+            // etcd logs the reason of a panic first, with more detail.
+            if words.last == "panic: \(parsed.msg)" {
+                words[words.count - 1] = "panic: \(parsed.words)"
+            } else if ["error", "dpanic", "panic", "fatal"].contains(parsed.level) {
+                words.append(parsed.words)
+            }
         }
         return words.prefix(count).reversed()
     }

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Glibc
 internal import Platform
 
@@ -35,6 +36,21 @@ struct PortRegistry: Sendable {
         let owner = Owner(member: member, uid: uid)
         let client = try self.reserveOne(for: owner, host: host, otherThan: nil)
         return (client, try self.reserveOne(for: owner, host: host, otherThan: client))
+    }
+
+    /// The ports that a spec asks for, if no other place has them and nobody listens on them. Only under the lock.
+    func reserve(
+        _ ports: MemberPorts, for member: MemberDirectory, of uid: String, host: String
+    ) throws(RuntimeError) -> (client: Int, peer: Int) {
+        for port in [ports.client, ports.peer] {
+            guard port <= 65_535, try self.isFree(port, but: member), nobodyListens(on: port, host: host) else {
+                throw RuntimeError(
+                    .noPort,
+                    "port \(port) of spec.runtime.ports is in use or not permitted on this host: free it, or choose others")
+            }
+        }
+        for port in [ports.client, ports.peer] { try self.write(port, Owner(member: member, uid: uid)) }
+        return (ports.client, ports.peer)
     }
 
     /// Puts back the reservations of a place that has none, as after the directory was emptied by a restart of the

@@ -49,7 +49,13 @@ extension ProcessRuntime {
             try registry.renew(record, of: directory)
             return record
         }
-        let ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
+        let ports: (client: Int, peer: Int)?
+        if let wanted = cluster.ports {
+            let next = wanted.next(besides: Set(try self.allPlaces(of: cluster).map(\.record.clientPort)))
+            ports = try self.registry?.reserve(next, for: directory, of: cluster.uid, host: cluster.host)
+        } else {
+            ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
+        }
         let doors = self.settings.doors
         var record = MemberRecord(
             name: member, host: cluster.host, clientPort: ports?.client ?? doors?.client ?? 0,

@@ -36,6 +36,8 @@ public actor ProcessRuntime: Runtime {
         /// Makes the data of a stopped member fit for another version of etcd, which is about to start on it. Returns why that
         /// cannot be; nil where it can.
         public var prepareData: @Sendable (_ dataDirectory: String, _ version: String) -> String? = { _, _ in nil }
+        /// Finds out, without changing the data of a running member, whether ``prepareData`` would refuse it.
+        public var checkData: @Sendable (_ dataDirectory: String, _ version: String) -> String? = { _, _ in nil }
 
         public init() {}
     }

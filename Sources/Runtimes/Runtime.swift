@@ -4,7 +4,8 @@ public import Platform
 /// What can be seen of members, wherever they run. It reads the machine each time, so what it reports is true after any crash
 /// of the controller. Nothing here changes anything: plans look through this alone.
 public protocol RuntimeReader: Sendable {
-    /// Fails, as a start would, if the machine has no program for the cluster's engine. Starts nothing.
+    /// Fails, as a start would, if the machine has no program for the cluster's engine, or if that cannot take over a
+    /// member's data. Starts nothing.
     func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError)
 
     /// The members that have a place in this cluster, sorted by name. A place of another cluster is left out, wherever it is.
@@ -189,6 +190,8 @@ public struct ClusterPlace: Sendable, Hashable, Codable {
     public var usesHosts = false
     /// What the pods of members are like; nil where they are in none.
     public var pods: PodPlace?
+    /// Nil for any free ports.
+    public var ports: MemberPorts?
     public var engine: EngineChoice
 
     public var runtime: RuntimeKind { self.pods != nil ? .pods : self.usesHosts ? .hosts : .processes }
@@ -318,8 +321,15 @@ public struct MemberTuning: Sendable, Hashable, Codable {
     public var heartbeatInterval: Duration
     public var electionTimeout: Duration
     public var snapshotCount: Int
+    /// Further flags, each as `--name` or `--name=value`. Nil from earlier versions, whose agents ignore them.
+    public var flags: [String]?
 
-    public init(quota: Int64, heartbeatInterval: Duration, electionTimeout: Duration, snapshotCount: Int) {
+    /// The flag for the interval of watch progress notifications, as ``flags`` has it for every release.
+    public static let watchProgressFlag = "--watch-progress-notify-interval="
+
+    public init(quota: Int64, heartbeatInterval: Duration, electionTimeout: Duration, snapshotCount: Int, flags: [String] = [])
+    {
+        self.flags = flags
         self.quota = quota
         self.heartbeatInterval = heartbeatInterval
         self.electionTimeout = electionTimeout

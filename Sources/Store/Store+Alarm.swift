@@ -26,7 +26,7 @@ extension Store {
     }
 
     /// What an alarm forbids: any use of a corrupt store, and whatever makes a full one grow.
-    func checkAlarms(_ operation: InternalRaftRequest.Operation) throws(StoreError) {
+    func checkAlarms(_ operation: InternalRaftRequest.Operation, _ rules: TxnRules) throws(StoreError) {
         guard !self.alarms.isEmpty else { return }
         let isCorrupt = self.alarms.contains { $0.alarm == .corrupt }
         let isFull = self.alarms.contains { $0.alarm == .noSpace }
@@ -36,7 +36,7 @@ extension Store {
             if isFull { throw .noSpace }
         case .txn(let request):
             if isCorrupt { throw .corrupt }
-            if isFull, request.hasPut { throw .noSpace }
+            if isFull, request.hasPut(includingNested: rules.contains(.nestedPutsNeedSpace)) { throw .noSpace }
         case .range, .deleteRange, .compaction, .leaseRevoke:
             if isCorrupt { throw .corrupt }
         default: break
@@ -45,9 +45,14 @@ extension Store {
 }
 
 extension TxnRequest {
-    /// Whether a branch puts; etcd does not look into transactions within.
-    fileprivate var hasPut: Bool {
-        (self.success + self.failure).contains { if case .put = $0 { true } else { false } }
+    fileprivate func hasPut(includingNested: Bool) -> Bool {
+        (self.success + self.failure).contains { operation in
+            switch operation {
+            case .put: true
+            case .txn(let nested): includingNested && nested.hasPut(includingNested: true)
+            case .range, .deleteRange: false
+            }
+        }
     }
 }
 

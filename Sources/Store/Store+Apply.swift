@@ -44,8 +44,8 @@ extension Store {
                 guard request.unknown.isEmpty else { throw .unknownRequest }
                 return .nothing
             }
-            try store.checkAlarms(operation)
-            try store.authorize(operation, request.header, checksAllOfTxn: store.options.checksAllOfTxn)
+            try store.checkAlarms(operation, store.txnRules)
+            try store.authorize(operation, request.header, store.txnRules)
             return try store.apply(operation, uptime: uptime)
         }
     }

@@ -24,14 +24,22 @@ extension Store {
     }
 
     mutating func txn(_ request: TxnRequest) throws(StoreError) -> TxnResponse {
-        let branch = try Branch(of: request, in: self)
-        try self.checkPuts(branch)
-        try self.checkRanges(branch)
+        let branch = try self.checkedBranch(of: request)
         var response = try self.execute(branch)
         try self.endWrite()
         if branch.steps.count > 1 { self.counts.txns += 1 }
         response.header = self.header
         return response
+    }
+
+    /// Throws what applying the transaction would throw now.
+    func checkBranch(of request: TxnRequest) throws(StoreError) { _ = try self.checkedBranch(of: request) }
+
+    private func checkedBranch(of request: TxnRequest) throws(StoreError) -> Branch {
+        let branch = try Branch(of: request, in: self)
+        try self.checkPuts(branch)
+        try self.checkRanges(branch)
+        return branch
     }
 
     private func checkPuts(_ branch: Branch) throws(StoreError) {

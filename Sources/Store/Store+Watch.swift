@@ -100,10 +100,11 @@ extension Store {
     public var waitingWatchCount: Int { self.hub.told.count }
 
     /// An empty response whose header says that the watch was told everything up to that revision, or nil when it was not.
+    /// A watch that starts at a future revision gets none: a client that resumed from it would receive earlier events.
     public func watchProgress(_ id: Int64) -> WatchResponse? {
         if planted(.tellsProgressEarly) { return WatchResponse(header: self.header, watchID: id) }
         guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .synced,
-            watcher.pending == nil
+            watcher.pending == nil, watcher.cursor <= self.revision + 1
         else { return nil }
         return WatchResponse(header: self.header, watchID: id)
     }

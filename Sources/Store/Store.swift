@@ -22,9 +22,7 @@ public struct Store: ~Copyable {
         public var maximumTxnOps: Int
         /// Learners that a cluster may have at a time. All members must agree on it: each judges a change when its turn comes.
         public var maximumLearners: Int
-        /// Whether a user needs the permissions for all that a transaction does. etcd's releases before July 2026 ask for none
-        /// for transactions within it, for the lease that a put names, and for the former value that it asks for; replaying
-        /// their logs must do as they did.
+        /// Whether ``Store/txnRules`` starts with the current rules, or with none.
         public var checksAllOfTxn: Bool
 
         public init(
@@ -42,6 +40,8 @@ public struct Store: ~Copyable {
 
     public let options: Options
     public let backend: any Backend
+    /// The rules by which the next entries are applied.
+    public var txnRules: TxnRules
     /// Why nothing may be committed any more: a row could not be read or written, or was damaged. The caller stops.
     public internal(set) var failure: StoreError?
     /// The revision of the last change; 1 when there was none.
@@ -73,6 +73,7 @@ public struct Store: ~Copyable {
     public init(backend: any Backend, options: Options = Options(), uptime: Duration = .zero) throws(StoreError) {
         self.backend = backend
         self.options = options
+        self.txnRules = options.checksAllOfTxn ? .current : []
         try self.load(uptime: uptime)
     }
 

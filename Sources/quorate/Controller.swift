@@ -144,6 +144,7 @@ enum Controller {
         var members = ProcessRuntime.Settings()
         members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
         members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
+        members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
         return ProcessRuntime(disk: disk, clock: clock, settings: members)
     }
 

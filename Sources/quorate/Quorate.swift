@@ -58,7 +58,9 @@ enum Entry {
         }
         // Before anything is started, which would inherit it.
         _ = ServiceManager.own
-        let status = await Self.run(Array(CommandLine.arguments.dropFirst()))
+        // Under the name etcd it stands in for etcd, as for envtest.
+        let isEtcd = CommandLine.arguments.first?.split(separator: "/").last == "etcd"
+        let status = await Self.run((isEtcd ? ["member"] : []) + CommandLine.arguments.dropFirst())
         exit(status.rawValue)
     }
 

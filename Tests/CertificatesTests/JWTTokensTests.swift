@@ -58,7 +58,7 @@ struct JWTTokensTests {
         arguments: [
             ("jwt", "sign-method is to be one of HS256"),
             ("jwt,sign-method=none,priv-key=/keys/rsa", "sign-method is to be one of HS256"),
-            ("jwt,sign-method=EdDSA,priv-key=/keys/rsa", "sign-method is to be one of HS256"),
+            ("jwt,sign-method=EdDSA,priv-key=/keys/rsa", "/keys/rsa: expected an Ed25519 key"),
             ("jwt,sign-method=RS256", "needs priv-key or pub-key"),
             ("jwt,sign-method=HS256", "needs priv-key"),
             ("jwt,sign-method=RS256,priv-key", "expected options such as ttl=10m"),

@@ -22,7 +22,7 @@ struct DurabilityTests {
 
     static let cases: [Case] =
         [Case(kinds: [.ours], slow: [0]), Case(kinds: [.ours, .ours, .ours], slow: [0, 1])]
-        + (EtcdVersion.v35.isEnabled ? [Case(kinds: [.etcd(.v35)], slow: [0], answersTooSoon: true)] : [])
+        + (EtcdVersion.v351.isEnabled ? [Case(kinds: [.etcd(.v351)], slow: [0], answersTooSoon: true)] : [])
         + (EtcdVersion.v34.isEnabled ? [Case(kinds: [.etcd(.v34)], slow: [0])] : [])
 
     @Test("Puts wait for the disk", .timeLimit(.minutes(5)), arguments: sampled(Self.cases, usual: 3))

@@ -139,7 +139,7 @@ struct Maker {
         spec.replicas = self.pick([1, 3, 8, 9])
         spec.engine.type = self.pick([nil, .etcd, .native])
         spec.engine.version = self.pick(
-            spec.engine.type == .native ? ["3.5", "3.6"] : ["3.4", "3.5", "3.6", "3.7", "3.5.1", "3.4.23"])
+            spec.engine.type == .native ? ["3.5", "3.6", "3.7"] : ["3.4", "3.5", "3.6", "3.7", "3.5.1", "3.4.23"])
         spec.engine.binaryDirectory = self.maybe { $0.path() }
         spec.runtime.process.host = self.pick([
             "127.0.0.1", "::1", "localhost", "db-1.example.com", "fe80::1:2", "10.0.0.255",
@@ -149,6 +149,10 @@ struct Maker {
         spec.options.heartbeatInterval = .milliseconds(self.pick([1, 100, 999, 10_000]))
         spec.options.electionTimeout = .milliseconds(50_000)
         spec.options.snapshotCount = self.pick([1, 10_000, 1_000_000_000])
+        spec.options.maxRequestBytes = self.maybe { $0.pick([1024, 50 << 20]) }
+        spec.options.maxTxnOps = self.maybe { $0.pick([1, 1_000_000]) }
+        spec.options.watchProgressNotifyInterval = self.maybe { $0.pick([.milliseconds(100), .seconds(600)]) }
+        spec.options.extraArgs = self.list { $0.pick(["--log-level=warn", "--pre-vote"]) }
         spec.tls = self.maybe { make in
             var tls = TLSSpec()
             tls.allowClearText = make.pick([true, false])
@@ -172,6 +176,7 @@ struct Maker {
                 return hosts
             }
         }
+        if spec.runtime.kubernetes == nil { spec.runtime.ports = self.maybe { _ in MemberPorts() } }
         spec.backup = self.maybe { make in
             var backup = BackupSpec()
             backup.store.directory = make.maybe { DirectoryStoreSpec(path: $0.path()) }

@@ -27,8 +27,8 @@ import YAML
         ("engine: {type: etcd}", #"5:18: spec.engine.type: "etcd": must be Native or Etcd; did you mean Etcd?"#),
         (
             "engine: {type: Native, version: '3.4'}",
-            #"5:35: spec.engine.version: "3.4": the native engine keeps the API and disk of etcd 3.5 or 3.6: give version "#
-                + #""3.5", "3.6" or none, or type: Etcd"#
+            #"5:35: spec.engine.version: "3.4": the native engine keeps the API and disk of etcd 3.5 to 3.7: give version "#
+                + #""3.5", "3.6", "3.7" or none, or type: Etcd"#
         ),
         ("engine: {version: 3.5}", #"5:21: spec.engine.version: 3.5: must be a string; write "3.5""#),
         (

@@ -229,6 +229,8 @@ struct Spec: Sendable {
     var tls: String?
     /// Where the password of root is; nil to leave etcd's users alone.
     var rootPasswordFile: String?
+    /// Further fields of the spec, each as a line.
+    var fields: [String] = []
 
     var path: String { "specs/\(self.name).yaml" }
     private var verification: String { self.proofs.map { "\n    verification: {schedule: \"\($0)\"}" } ?? "" }
@@ -254,7 +256,7 @@ struct Spec: Sendable {
           recovery:
             quorumLoss: {mode: Approve, waitFor: 2s}
             memberLoss: {replaceAfter: \(self.replaceAfter)}
-          paused: \(self.paused)\(self.auth)
+          paused: \(self.paused)\(self.auth)\(self.fields.map { "\n  \($0)" }.joined())
           \(self.tls.map { "tls: \($0)" } ?? "deletionPolicy: Retain")
 
         """

@@ -20,12 +20,13 @@ extension EndToEnd {
                 let refused = try await stage.awaits("the refusal is told") {
                     $0.condition("AuthenticationRequired")?.status == .true
                 }
-                #expect(refused.isSettled(1) && refused.condition("Available")?.status == .true)
+                #expect(refused.pids == first.pids && refused.condition("Available")?.status != .false)
 
                 spec.replicas = 3
                 try stage.write(spec)
                 let withheld = try await stage.awaits("it is said that members are not changed") { cluster in
-                    cluster.status.blocked.contains { $0.action == "Change members" }
+                    cluster.status.observedGeneration == 2
+                        && cluster.status.blocked.contains { $0.unblockedWhen.contains("spec.auth") }
                 }
                 #expect(withheld.status.operation == nil && withheld.status.members.count == 1)
                 let pid = try #require(withheld.pids["orders-1"])

@@ -183,7 +183,7 @@ struct LevelTests {
         }
         #expect(try level([]) == .v35)
         #expect(try level(["--etcd-version", "3.6"]) == .v36)
-        #expect(throws: MemberConfigurationError(problems: ["--etcd-version: '3.8' should be 3.5 or 3.6"])) {
+        #expect(throws: MemberConfigurationError(problems: ["--etcd-version: '3.8' should be one of 3.5, 3.6, 3.7"])) {
             try level(["--etcd-version=3.8"])
         }
     }

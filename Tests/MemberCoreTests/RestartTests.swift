@@ -49,9 +49,9 @@ struct RestartTests {
         return MemberCore(try MemberParts.open(configuration, disk: disk, circumstances), configuration, uptime: .zero)
     }
 
-    @Test("No two runs of a member ask the same question")
-    func questions() {
-        var (one, next) = (Reads(start: 1 << 32), Reads(start: 2 << 32))
+    @Test("No two runs and no two members use the same read context", arguments: [(1, 2), (2, 1)] as [(UInt64, UInt64)])
+    func questions(member: UInt64, run: UInt64) {
+        var (one, next) = (Reads(memberID: 1, start: 1 << 32), Reads(memberID: member, start: run << 32))
         one.add(.call(1, .leaseLeases, nil), until: .seconds(1))
         next.add(.call(1, .leaseLeases, nil), until: .seconds(1))
         #expect(one.question(at: .zero) != next.question(at: .zero))

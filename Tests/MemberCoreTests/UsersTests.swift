@@ -18,8 +18,7 @@ struct UsersTests {
         StoreError.invalidAuthToken.ofMaintenance
     )
     private static let annas: Expected = (nil, .permissionDenied, .userEmpty, .invalidAuthToken)
-    private static let users: Expected = (nil, nil, nil, .invalidAuthToken)
-    private static let everybodys: Expected = (nil, nil, nil, nil)
+    private static let users: Expected = (nil, nil, .userEmpty, .invalidAuthToken)
 
     /// Each kind of call, and what etcd has against it. Root may do all of it.
     private static let calls: [(ClientRequest, Expected)] = {
@@ -40,24 +39,24 @@ struct UsersTests {
             (txn(.put(PutRequest(key: a, lease: 7))), Self.denied),
         ]
         let leases: [(ClientRequest, Expected)] = [
-            (.leaseGrant(LeaseGrantRequest(ttl: 60)), Self.users), (.leaseLeases, Self.everybodys),
-            (.leaseTimeToLive(LeaseTimeToLiveRequest(id: 7)), Self.everybodys),
+            (.leaseGrant(LeaseGrantRequest(ttl: 60)), Self.users), (.leaseLeases, Self.denied),
+            (.leaseTimeToLive(LeaseTimeToLiveRequest(id: 7)), Self.users),
             (.leaseTimeToLive(LeaseTimeToLiveRequest(id: 7, keys: true)), Self.denied),
             (.leaseRevoke(LeaseRevokeRequest(id: 7)), Self.denied),
         ]
         let members: [(ClientRequest, Expected)] = [
-            (.memberList(MemberListRequest()), Self.everybodys),
+            (.memberList(MemberListRequest()), Self.users),
             (.memberRemove(MemberRemoveRequest(id: 99)), Self.denied),
             (.memberUpdate(MemberUpdateRequest(id: 99)), Self.denied),
             (.memberPromote(MemberPromoteRequest(id: 99)), Self.denied),
         ]
         let maintenance: [(ClientRequest, Expected)] = [
-            (.status, Self.everybodys), (.alarm(AlarmRequest()), Self.everybodys),
-            (.alarm(AlarmRequest(action: .deactivate, alarm: .noSpace)), Self.roots), (.defragment, Self.roots),
+            (.status, Self.users), (.alarm(AlarmRequest()), Self.users),
+            (.alarm(AlarmRequest(action: .deactivate, alarm: .noSpace)), Self.denied), (.defragment, Self.roots),
             (.hash, Self.roots), (.hashKV(HashKVRequest()), Self.roots),
-            (.moveLeader(MoveLeaderRequest(targetID: 99)), Self.roots),
-            (.downgrade(DowngradeRequest(version: "3.4")), Self.roots),
-            (.compact(CompactionRequest(revision: 1)), Self.users),
+            (.moveLeader(MoveLeaderRequest(targetID: 99)), Self.denied),
+            (.downgrade(DowngradeRequest(version: "3.4")), Self.denied),
+            (.compact(CompactionRequest(revision: 1)), Self.denied),
         ]
         let users: [(AuthCall, Expected)] = [
             (.status, Self.denied), (.userList, Self.denied), (.roleList, Self.denied), (.enable, Self.denied),

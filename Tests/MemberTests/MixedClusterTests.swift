@@ -1,3 +1,4 @@
+import MemberCore
 import TestSupport
 import Testing
 
@@ -59,6 +60,35 @@ struct MixedClusterTests {
             try await cluster.put(70, through: sender, "missed\(absent)-")
             try await cluster.seats[absent].start()
             try await cluster.seats[absent].etcd.waitUntilHealthyOnPort()
+            try await cluster.expectEqual()
+        }
+        try await cluster.stop()
+    }
+
+    @Test(
+        "Mixed with etcd 3.6 and 3.7, the leader on either side", .timeLimit(.minutes(5)),
+        .enabled(
+            if: EtcdVersion.v36.isEnabled || EtcdVersion.v37.isEnabled, "QUORATE_ETCD_36 and QUORATE_ETCD_37 name no etcd"),
+        arguments: [EtcdVersion.v36, .v37].filter(\.isEnabled))
+    func newer(version: EtcdVersion) async throws {
+        let level = try #require(MemberLevel(rawValue: version.rawValue))
+        let cluster = try await MixedCluster(
+            EtcdBinary.find(version), [.ours, .etcd, .etcd], snapshotCount: 25, extra: ["--snapshot-catchup-entries=10"]
+        ) { $0.level = level }
+        for (absent, sender) in [(0, 2), (2, 0)] {
+            try await cluster.lead(sender)
+            try await cluster.seats[absent].stop()
+            try await cluster.put(70, through: sender, "missed\(absent)-")
+            try await cluster.seats[absent].start()
+            try await cluster.seats[absent].etcd.waitUntilHealthyOnPort()
+            try await cluster.expectEqual()
+        }
+        // Each starts on the other's data.
+        for (seat, kind) in [(0, Seat.Kind.etcd), (1, .ours)] {
+            try await cluster.seats[seat].stop()
+            try await cluster.seats[seat].start(as: kind)
+            try await cluster.seats[seat].etcd.waitUntilHealthyOnPort()
+            try await cluster.put(5, through: seat, "swapped\(seat)-")
             try await cluster.expectEqual()
         }
         try await cluster.stop()

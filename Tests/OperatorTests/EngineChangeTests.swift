@@ -184,8 +184,8 @@ struct EngineChangeTests {
             #expect(completed(.native, "3.5", from: kind) == .native)
             #expect(completed(.etcd, "3.5", from: kind) == .etcd)
             #expect(completed(nil, "3.6", from: kind) == kind)
+            #expect(completed(nil, "3.7", from: kind) == kind)
             // Only etcd has these.
-            #expect(completed(nil, "3.7", from: kind) == .etcd)
             #expect(completed(nil, "3.4", from: kind) == .etcd)
             #expect(completed(nil, "3.5.1", from: kind) == .etcd)
         }

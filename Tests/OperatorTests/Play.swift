@@ -23,6 +23,7 @@ struct Play {
     private var wrongIDs: [UInt64] = []
     /// Why members' data cannot be compared now.
     var obstacle: String?
+    var migration: MigrationResult?
     var actions: [Action] = []
     var events: [EventDraft] = []
     /// The time zones that the machine knows.
@@ -49,6 +50,7 @@ struct Play {
     var input: DecisionInput {
         var observed = self.model.observe(self.cluster)
         observed.comparison = self.comparison
+        observed.migration = self.migration
         let jobs = self.jobs.mapValues { job in
             var job = job
             job.idleTime = self.now - job.startedAt

@@ -32,6 +32,23 @@ struct AdoptCommandTests {
             clientURLs: member.clientURLs, peerURLs: member.peerURLs)
     }
 
+    @Test("Each flag of the old members is carried over or named")
+    func settings() {
+        let etcd = OldEtcd(1)
+        var member = OldMember(entry: etcd.members[0])
+        member.process = Self.process(etcd)
+        member.process?.settings = [
+            "name": "a", "max-request-bytes": "8000000", "max-txn-ops": "512", "auto-compaction-retention": "2", "cors": "*",
+            "experimental-watch-progress-notify-interval": "5s", "auth-token": "jwt,priv-key=/k", "enable-v2": "true",
+        ]
+        let old = OldCluster(clusterID: 1, members: [member])
+        let spec = Self.wish().cluster(for: old, isApproved: false).spec
+        #expect(spec.options.maxRequestBytes == 8_000_000 && spec.options.maxTxnOps == 512)
+        #expect(spec.options.watchProgressNotifyInterval == .seconds(5) && spec.options.extraArgs == ["--cors=*"])
+        #expect(spec.maintenance.compaction == .periodic(retention: .seconds(7200)))
+        #expect(AdoptionFinding.all(of: old, for: Self.wish()).contains { $0.text.contains("--auth-token, --enable-v2") })
+    }
+
     // MARK: Looking
 
     @Test("One endpoint is enough to find the others, and one that does not answer is named")

@@ -28,7 +28,7 @@ enum Gateway {
         }
         guard let node = try? Node.read(json: Array(answer.body.utf8)) else { return .unknown }
         guard answer.status == 200 else {
-            switch node["error"]?.string {
+            switch node["message"]?.string {
             case "etcdserver: mvcc: required revision has been compacted": return .reply(.compacted)
             case "etcdserver: mvcc: required revision is a future revision": return .reply(.futureRevision)
             default: return .unknown

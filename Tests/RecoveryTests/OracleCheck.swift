@@ -123,8 +123,8 @@ struct OracleCheck {
         let version = self.member.binary.version
         let file = try BoltFile(RealDisk().open("\(self.member.dataDirectory)/member/snap/db", .read))
         for bucket in Bucket.allCases {
-            // Passwords were hashed by each member for itself, up to 3.4. In 3.5.1 no row of a member is ever changed.
-            if bucket == .authUsers && version == .v34 || bucket == .members && version == .v35 { continue }
+            // Passwords were hashed by each member for itself, up to 3.4.
+            if bucket == .authUsers && version == .v34 { continue }
             var theirs: [[[UInt8]]] = []
             var cursor = try #require(try file.root.bucket(bucket.rawValue), "bucket \(bucket)").cursor()
             while let row = try cursor.next() { theirs.append([Array(row.key), Array(row.value)]) }
@@ -135,9 +135,11 @@ struct OracleCheck {
             }
             switch bucket {
             case .key:
-                // These versions do not keep a tombstone of the compacted revision itself.
+                // Before 3.5.16 a tombstone at the compacted revision itself is not kept.
                 let start = (0..<8).map { UInt8(truncatingIfNeeded: compacted >> (56 - 8 * $0)) }
-                mine.removeAll { $0[0].starts(with: start) && $0[0].count == 18 }
+                if version == .v34 || self.member.binary.predates35(patch: 16) {
+                    mine.removeAll { $0[0].starts(with: start) && $0[0].count == 18 }
+                }
                 #expect(theirs.count > 50)
             case .meta where version == .v34:
                 // Before 3.5 there was less, and the index did not count what is not of the keys' own store.

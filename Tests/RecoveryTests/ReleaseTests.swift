@@ -89,6 +89,27 @@ import WriteAheadLog
         #expect(fit.refusal(of: DataVersion(3, 7)) == nil)
     }
 
+    @Test("Keys of the v2 API hold up an upgrade to 3.6; reads and deleted keys do not")
+    func v2Keys() throws {
+        let made = try Self.made("3.5.0")
+        let log = try Self.appendOlderRequest(made)
+        var index: UInt64 = 33
+        func refusal(after request: V2Request) throws -> String? {
+            index += 1
+            try log.append(
+                [RaftEntry(term: 2, index: index, data: request.encoded())], HardState(term: 2, vote: 7, commit: index))
+            return StoppedMember.check(made.path, for: "3.6.14", disk: made.disk)
+        }
+        #expect(try refusal(after: V2Request(method: "QGET", path: "")) == nil)
+        #expect(try ReleaseFit.read(made.path, disk: made.disk).newest == DataVersion(3, 5))
+        #expect(try refusal(after: V2Request(method: "PUT", path: "/1/app/key", value: "1"))?.contains("/app/key") == true)
+        #expect(StoppedMember.check(made.path, for: "3.5.30", disk: made.disk) == nil)
+        var deletion = V2Request(method: "DELETE", path: "/1/app")
+        deletion.recursive = true
+        #expect(try refusal(after: deletion) == nil)
+        try log.close()
+    }
+
     /// As etcd 3.5 publishes the cluster's version: entry 33, after all that the fabricated log has.
     private static func appendOlderRequest(_ made: Fabricated) throws -> WriteAheadLog {
         let version = V2Request(id: 5, method: "PUT", path: "/0/version", value: "3.5.0")

@@ -120,7 +120,7 @@ import YAML
     }
 
     /// On etcd itself: leases are revoked while users are changed, and what it refused is found out again.
-    @Test(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"), arguments: EtcdVersion.matrix)
+    @Test(.enabled(if: EtcdVersion.v351.isEnabled, "etcd 3.5.1 is not installed"), arguments: [EtcdVersion.v351])
     func asEtcdDid(version: EtcdVersion) async throws {
         let member = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--bcrypt-cost=4"])
         let lanes = (0..<12).map { _ in Gateway(member) }

@@ -60,13 +60,13 @@ struct MemberLogTests {
             let lines = [
                 #"{"level":"error","msg":"one"}"#, #"{"level":"info","msg":"quiet"}"#,
                 #"{"level":"warn","msg":"two","error":"why"}"#, #"{"level":"fatal","msg":"three","error":"disk full"}"#,
-                "panic: four", #"{"level":"error","msg":"five"}"#,
+                "four", #"{"level":"error","msg":"five"}"#,
             ]
             try machine.write(try machine.text(of: log.path) + lines.joined(separator: "\n") + "\n", to: log.path)
-            #expect(try log.lastWords() == ["three: disk full", "panic: four", "five"])
+            #expect(try log.lastWords() == ["three: disk full", "four", "five"])
 
             // A line cut by the window's edge is left out.
-            let filler = String(repeating: #"{"level":"info","msg":"filler"}"# + "\n", count: 4000)
+            let filler = String(repeating: #"{"level":"info","msg":"filler"}"# + "\n", count: 9000)
             try machine.write("garbage" + filler + lines[5] + "\n", to: log.path)
             #expect(try log.lastWords() == ["five"])
         }

@@ -171,6 +171,14 @@ struct NativeTests {
             ]
             try machine.write(try machine.text(of: log.path) + lines.joined(separator: "\n") + "\n", to: log.path)
             #expect(try log.lastWords() == ["Store/Store.swift:12: Fatal error: a revision went back"])
+            try log.announce("etcd --name a", at: Timestamp(seconds: 0))
+            let panic = [
+                #"{"level":"panic","msg":"cannot replay","error":"bad entry"}"#, "panic: cannot replay", "",
+                "goroutine 1 [running]:",
+                "main.run()", "\tmain.go:1", "main.main()", "\tmain.go:2",
+            ]
+            try machine.write(try machine.text(of: log.path) + panic.joined(separator: "\n") + "\n", to: log.path)
+            #expect(try log.lastWords() == ["panic: cannot replay: bad entry"])
         }
     }
 }

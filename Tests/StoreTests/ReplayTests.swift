@@ -43,6 +43,7 @@ struct ReplayTests {
         _ etcd: EtcdProcess, on backend: some Backend, _ workload: Workload, _ seed: UInt64
     ) throws {
         var store = try Store(backend: backend)
+        store.txnRules = try #require(TxnRules(release: etcd.binary.release))
         var workload = workload
         try Self.replay(etcd, into: &store, &workload, seed)
         #expect(workload.samples.isEmpty, "seed \(seed): \(workload.samples.count) samples were never reached")
@@ -104,8 +105,8 @@ struct ReplayTests {
         let version = etcd.binary.version
         let file = try BoltFile(RealDisk().open("\(etcd.dataDirectory)/member/snap/db", .read))
         for bucket in Bucket.allCases {
-            // Passwords were hashed by each member for itself, up to 3.4. In 3.5.1 no row of a member is ever changed.
-            if bucket == .authUsers && version == .v34 || bucket == .members && version == .v35 { continue }
+            // Passwords were hashed by each member for itself, up to 3.4.
+            if bucket == .authUsers && version == .v34 { continue }
             var theirs: [String] = []
             var cursor = try #require(try file.root.bucket(bucket.rawValue), "bucket \(bucket)").cursor()
             while let row = try cursor.next() {
@@ -113,8 +114,8 @@ struct ReplayTests {
             }
             var mine = try backend.rows(in: bucket)
             switch bucket {
-            case .key:
-                // These versions do not keep a tombstone of the compacted revision itself.
+            case .key where version == .v34:
+                // This version does not keep a tombstone of the compacted revision itself.
                 let start = hexadecimal(RowID.start(of: compacted)).prefix(18)
                 mine.removeAll { $0.hasPrefix(start) && $0.contains("74 ") }
                 #expect(theirs.count > 10)

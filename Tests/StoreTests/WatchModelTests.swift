@@ -55,7 +55,9 @@ private struct Receiver {
             } else {
                 complete += 1
                 Self.compare(receiver.events, wanted, model, seed, id)
-                #expect(store.watchProgress(id)?.header.revision == model.revision, "seed \(seed): watch \(id)")
+                // A watch that starts in the future gets no progress: its client would resume too early.
+                let progress = receiver.request.startRevision > model.revision ? nil : model.revision
+                #expect(store.watchProgress(id)?.header.revision == progress, "seed \(seed): watch \(id)")
             }
         }
         #expect(store.watchCount == complete)

@@ -107,7 +107,7 @@ import Testing
     @Test func watchOfTheFutureWaitsForIt() throws {
         var bench = Bench()
         let id = bench.store.createWatch(WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: 5)).watchID
-        #expect(bench.store.watchProgress(id)?.header.revision == 1)
+        #expect(bench.store.watchProgress(id) == nil)
         bench.store.pauseWatch(id)
         bench.store.resumeWatch(id)
         for name in ["a", "b", "c", "d", "e"] { try bench.put(name) }

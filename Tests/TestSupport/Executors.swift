@@ -53,7 +53,11 @@ public final class SerialTestExecutor: TaskExecutor {
 /// Runs code that blocks, such as a client on a blocking socket, outside the cooperative thread pool. The pool has one thread
 /// per core, and the server under test needs them.
 public func onOwnThread<Value>(_ body: () async throws -> Value) async throws -> Value {
-    try await withTaskExecutorPreference(ThreadPerJobExecutor()) { try await body() }
+    try await withTaskExecutorPreference(ThreadPerJobExecutor()) {
+        // The preference takes effect at the next suspension.
+        await Task.yield()
+        return try await body()
+    }
 }
 
 private final class ThreadPerJobExecutor: TaskExecutor {

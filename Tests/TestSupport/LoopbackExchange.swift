@@ -19,7 +19,7 @@ extension Loopback {
     /// - Throws: ``LoopbackRefused`` when nothing was sent.
     public static func exchange(
         _ method: String, _ path: String, headers: [(name: String, value: String)] = [], body: String = "",
-        within limit: Int = 10, port: Int
+        within limit: Int = 10, untilFirstLine: Bool = false, port: Int
     ) throws -> LoopbackAnswer {
         let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard socket >= 0 else { throw TestSupportError("socket: errno \(errno)") }
@@ -36,7 +36,8 @@ extension Loopback {
             }
         }
         let lines =
-            ["\(method) \(path) HTTP/1.1", "Host: 127.0.0.1", "Connection: close", "Content-Length: \(body.utf8.count)"]
+            ["\(method) \(path) HTTP/1.1", "Connection: close", "Content-Length: \(body.utf8.count)"]
+            + (headers.contains { $0.name == "Host" } ? [] : ["Host: 127.0.0.1"])
             + headers.map { "\($0.name): \($0.value)" }
         let request = Array((lines.joined(separator: "\r\n") + "\r\n\r\n" + body).utf8)
         guard connected == 0 else { throw LoopbackRefused() }
@@ -47,7 +48,9 @@ extension Loopback {
         var part = [UInt8](repeating: 0, count: 65_536)
         while true {
             // Where the answer says how long it is, it is not for the connection to end it.
-            if let (answer, isWhole) = Self.answer(bytes), isWhole { return answer }
+            if let (answer, isWhole) = Self.answer(bytes), isWhole || untilFirstLine && answer.body.contains("\n") {
+                return answer
+            }
             let count = unsafe recv(socket, &part, part.count, 0)
             guard count > 0 else { break }
             bytes += part[..<count]

@@ -17,7 +17,7 @@ struct Settings {
     /// Where data goes: what is compared is compared on the same disk.
     var directory = FileManager.default.currentDirectoryPath + "/.build/benchmark-data"
     /// The directory of etcd 3.5.
-    var etcd = ProcessInfo.processInfo.environment["QUORATE_ETCD_35"] ?? ".tools/etcd-3.5.1"
+    var etcd = ProcessInfo.processInfo.environment["QUORATE_ETCD_35"] ?? ".tools/etcd-3.5"
     /// The size of the large database in 10^9 bytes, if not the benchmark's own.
     var gigabytes: Double?
     var names: [String] = []

@@ -101,12 +101,12 @@ extension Engine: Fielded {
         )
         list.field(
             "version", &self.version, .engineVersion,
-            "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 and 3.6.")
+            "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 to 3.7.")
         list.rule(
             "version", "type",
             message: self.type == .native && !Engine.nativeVersions.contains(self.version)
-                ? "the native engine keeps the API and disk of etcd 3.5 or 3.6: give version \"3.5\", \"3.6\" or none, or "
-                    + "type: Etcd"
+                ? "the native engine keeps the API and disk of etcd 3.5 to 3.7: give version \"3.5\", \"3.6\", \"3.7\" or "
+                    + "none, or type: Etcd"
                 : nil)
         list.field(
             "binaryDirectory", &self.binaryDirectory, .path, "Where the engine's program is looked for first: etcd or quorate.")
@@ -128,6 +128,25 @@ extension RuntimeSpec: Fielded {
             "kubernetes", "hosts",
             message: self.kubernetes != nil && self.hosts != nil
                 ? "members are either in pods or on hosts: remove hosts, or kubernetes" : nil)
+        list.field("ports", &self.ports, .object, "The members' ports; {} for 2379 and 2380, and any free ones when left out.")
+        list.rule(
+            "ports", "kubernetes",
+            message: self.ports != nil && self.kubernetes != nil
+                ? "members in pods always use 2379 and 2380: remove ports" : nil)
+    }
+}
+
+extension MemberPorts: Fielded {
+    static var blank: MemberPorts { MemberPorts() }
+
+    mutating func fields(_ list: inout Fields) {
+        let further = "each further member on the same host adds \(Self.step)."
+        list.field("client", &self.client, .integer(1...64_000), "The port for clients; \(further)")
+        list.field("peer", &self.peer, .integer(1...64_000), "The port for other members; \(further)")
+        list.rule(
+            "peer", "client",
+            message: (self.peer - self.client).isMultiple(of: Self.step)
+                ? "peer and client must differ, and not by a multiple of \(Self.step)" : nil)
     }
 }
 
@@ -189,6 +208,21 @@ extension EtcdOptions: Fielded {
         list.field(
             "snapshotCount", &self.snapshotCount, .integer(1...1_000_000_000),
             "Applied log entries after which etcd writes a snapshot of its own.")
+        list.field(
+            "maxRequestBytes", &self.maxRequestBytes, .quantity(1024...50 << 20), "The largest request; 1536Ki when left out.")
+        list.field(
+            "maxTxnOps", &self.maxTxnOps, .integer(1...1_000_000), "The most operations in a transaction; 128 when left out.")
+        list.field(
+            "watchProgressNotifyInterval", &self.watchProgressNotifyInterval,
+            .duration(.milliseconds(100)...(.seconds(86_400)), wholeMilliseconds: true),
+            "How often idle watches get a progress notification, if they ask for it; 10m when left out.")
+        let flag = Format<String>.text { text in
+            guard let argument = ExtraArgument(text) else { return "must be one flag, as --name or --name=value" }
+            return argument.refusal
+        }
+        list.field(
+            "extraArgs", &self.extraArgs, .list(of: flag), "Further flags of etcd, each as --name or --name=value.",
+            isOmitted: self.extraArgs.isEmpty)
     }
 }
 

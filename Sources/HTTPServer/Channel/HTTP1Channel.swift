@@ -25,7 +25,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private let connections: LoopConnections
     private let gate: LoopGate
     private let place: RPCConnection.Place
-    private let peer: String
+    private let client: ConnectedClient
+    private let streamsBody: @Sendable (Substring) -> Bool
     private let presence: Presence
     private var context: ChannelHandlerContext?
     private var phase = Phase.receiving
@@ -33,6 +34,10 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private var head: HTTPRequestHead?
     /// Of the request that is coming; nil when it is too large.
     private var body: [UInt8]? = []
+    /// Takes the body of a request that is with the handler already, until it ends.
+    private var bodyStream: RequestBodyStream?
+    /// Whether the request asks for a WebSocket, on a path that takes one.
+    private var opensWebSocket = false
     /// Writes the body of the answer, where that is a stream.
     private var stream: Task<Void, Never>?
     /// Of the client, while a request of its is answered.
@@ -51,15 +56,16 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private var untaken = 0
 
     init(
-        _ handler: @escaping HTTP1Handler, limits: HTTPServerConfiguration.Limits, connections: LoopConnections,
-        gate: LoopGate, place: RPCConnection.Place, peer: String, presence: Presence
+        _ handler: @escaping HTTP1Handler, configuration: HTTPServerConfiguration, connections: LoopConnections,
+        gate: LoopGate, place: RPCConnection.Place, client: ConnectedClient, presence: Presence
     ) {
         self.handler = handler
-        self.limits = limits
+        self.limits = configuration.limits
+        self.streamsBody = configuration.streamsBody
         self.connections = connections
         self.gate = gate
         self.place = place
-        self.peer = peer
+        self.client = client
         self.presence = presence
     }
 
@@ -104,6 +110,15 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
             self.head = head
             self.body = []
             self.silentSince = .now()
+            let isOpenEnded = head.headers.contains(name: "transfer-encoding") || head.opensWebSocket
+            guard isOpenEnded, self.streamsBody(head.uri.prefix { $0 != "?" }) else { return }
+            self.opensWebSocket = head.opensWebSocket
+            self.bodyStream = RequestBodyStream()
+            self.callHandler(context)
+        case .body(let part) where self.bodyStream != nil: self.bodyStream?.yield(part.readableBytesView)
+        // The handshake has ended, and the messages are still to come.
+        case .end where self.opensWebSocket: break
+        case .end where self.bodyStream != nil: self.bodyStream.take()?.finish()
         case .body(let part):
             // The rest of what is too large is read too: a client reads its answer when it has sent everything.
             let size = (self.body?.count ?? 0) + part.readableBytes
@@ -119,7 +134,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private func callHandler(_ context: ChannelHandlerContext) {
         guard let head = self.head else { return }
         let request = HTTP1Request(
-            method: head.method, target: head.uri, headers: head.headers, body: self.body, peer: self.peer)
+            method: head.method, target: head.uri, headers: head.headers, body: self.body, peer: self.client.peer,
+            isSecure: self.client.isSecure, bodyStream: self.bodyStream, opensWebSocket: self.opensWebSocket)
         self.phase = .asked
         self.body = []
         self.departure = request.departure
@@ -137,6 +153,11 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         guard let context = self.context, let request = self.head, self.phase == .asked else { return }
         self.phase = .answering
         self.isLast = self.isDraining || !request.isKeepAlive || response.headers["connection"].contains("close")
+        // The rest of an unfinished request must not be taken for the next one.
+        if self.bodyStream != nil { self.isLast = true }
+        if self.opensWebSocket, response.status == .switchingProtocols, case .stream(let body) = response.body {
+            return self.upgrade(context, request.acceptingWebSocket(with: response.headers), body)
+        }
         var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
         let isHead = request.method == .HEAD
         switch response.body {
@@ -157,6 +178,22 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
             context.flush()
             self.run(body, context.eventLoop)
         default: self.end()
+        }
+    }
+
+    private func upgrade(
+        _ context: ChannelHandlerContext, _ head: HTTPResponseHead,
+        _ body: @escaping @Sendable (HTTP1Writer) async throws -> Void
+    ) {
+        // Flushed only once the pipeline can read frames.
+        context.write(self.wrapOutboundOut(.head(head)), promise: nil)
+        guard let installed = try? WebSocketBodies.install(before: context, maxFrameSize: self.limits.maxHTTP1Body) else {
+            return self.close()
+        }
+        installed.assumeIsolated().whenComplete { result in
+            guard case .success = result else { return self.close() }
+            self.context?.flush()
+            self.run(body, context.eventLoop)
         }
     }
 

@@ -31,6 +31,7 @@ final class InnerCall: LoopConnection {
     private var phase = Phase.new
     /// Nil where calls are not timed.
     private var began: NIODeadline?
+    private var timeout: Scheduled<Void>?
     private var place: RPCConnection.Place?
     private var stream: StreamCall?
     private var handler: (any StreamHandler)?
@@ -68,13 +69,21 @@ final class InnerCall: LoopConnection {
     // MARK: What the caller does
 
     /// - Parameter message: The request of a unary call; nil for a stream.
-    func begin(_ message: [UInt8]?) {
+    func begin(_ message: [UInt8]?, on loop: any EventLoop) {
         guard self.phase == .new else { return }
         let place = self.connections.add(self)
         self.place = place
         self.began = self.counter.starts(self.route)
         guard !self.server.hasEnded else { return self.finish(self.farewell) }
         let context = self.context(place)
+        switch context.metadata["grpc-timeout"].map(RequestHead.timeout) {
+        case .after(let time)?:
+            self.timeout = loop.assumeIsolated().scheduleTask(in: time) {
+                self.abort(GRPCStatus(.deadlineExceeded, "context deadline exceeded"), .cancelled)
+            }
+        case .malformed(let text)?: return self.finish(GRPCStatus(.invalidArgument, "invalid grpc-timeout: \(text)"))
+        case .none?, nil: break
+        }
         switch (self.server.methods.handlers[self.route], message) {
         case (.unary(let handler), let message?):
             self.phase = .answering
@@ -200,6 +209,7 @@ final class InnerCall: LoopConnection {
     private func finish(_ status: GRPCStatus, _ end: StreamEnd = .finished) {
         guard self.phase != .over else { return }
         self.phase = .over
+        self.timeout.take()?.cancel()
         let handler = self.handler
         self.handler = nil
         self.stream = nil

@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// What a call of this process says of itself besides its messages.
 public struct InnerRequest: Sendable {
-    /// Its header fields, in lower case.
+    /// Its header fields, in lower case. `grpc-timeout` ends the call as it would end a client's.
     public var metadata: [(String, String)]
     /// As ``CallContext/commonName``.
     public var commonName: String?
@@ -95,7 +95,7 @@ struct InnerPlace: Sendable {
         let isSubmitted = mailbox.gate.execute {
             let call = InnerCall(server, mailbox.connections.value, route: route, request, caller)
             box.value = call
-            call.begin(message)
+            call.begin(message, on: mailbox.loop)
         }
         if !isSubmitted { caller.end(server.configuration.farewell) }
     }

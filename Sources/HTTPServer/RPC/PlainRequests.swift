@@ -19,6 +19,8 @@ struct PlainRequest {
     var phase = Phase.receiving
     /// What has come of it; nil when it is too large.
     var body: [UInt8]? = []
+    /// Takes the body of a request that is with the handler already, until it ends.
+    var bodyStream: RequestBodyStream?
     /// When it came; later, when the client last took some of the answer.
     var since: NIODeadline
     /// Writes the body of the answer, where that is a stream.
@@ -46,6 +48,8 @@ struct PlainRequests {
     struct Service: Sendable {
         let handler: HTTP1Handler
         let later: Later
+        /// See ``HTTPServerConfiguration/streamsBody``.
+        var streamsBody: @Sendable (Substring) -> Bool = { _ in false }
     }
 
     /// Nil: such requests are refused as gRPC refuses them.
@@ -66,11 +70,18 @@ extension RPCConnection {
         guard self.plain.service != nil, head.contentType?.hasPrefix("application/grpc") != true else { return false }
         self.plain.open[key] = PlainRequest(head, at: self.http2.now)
         self.http2.reportDraining(key)
-        if isEnd { self.askPlain(key) }
+        let isOpenEnded = !isEnd && !head.headers.contains(name: "content-length")
+        let isStreamed = isOpenEnded && self.plain.service?.streamsBody(head.path.prefix { $0 != "?" }) == true
+        if isStreamed { self.plain.open[key]?.bodyStream = RequestBodyStream() }
+        if isEnd || isStreamed { self.askPlain(key) }
         return true
     }
 
     mutating func plainData(_ key: StreamKey, _ bytes: ByteBuffer, _ isEnd: Bool) {
+        if let stream = self.plain.open[key]?.bodyStream {
+            stream.yield(bytes.readableBytesView)
+            if isEnd { stream.finish() }
+        }
         guard self.plain.open[key]?.phase == .receiving else { return }
         if let count = self.plain.open[key]?.body?.count {
             // The rest of what is too large is read too: a client reads its answer when it has sent everything.
@@ -96,7 +107,9 @@ extension RPCConnection {
         self.plain.open[key]?.phase = .asked
         self.plain.open[key]?.body = nil
         let later = service.later
-        let asked = HTTP1Request(request.head, body: request.body, peer: self.client.peer)
+        var asked = HTTP1Request(request.head, body: request.body, peer: self.client.peer)
+        asked.isSecure = self.client.isSecure
+        asked.bodyStream = request.bodyStream
         self.plain.open[key]?.departure = asked.departure
         service.handler(asked) { response in
             later({ $0.answerPlain(key, response) }, {})

@@ -9,11 +9,14 @@ internal import Synchronization
 struct MemberGateway: Sendable {
     let calls: OwnCalls
     let style: GatewayStyle
+    /// The largest JSON request in a streaming body.
+    let maxRequestBytes: Int
 
     func handle(_ request: HTTP1Request, _ respond: @escaping @Sendable (HTTP1Response) -> Void) {
         let route: GatewayRoute
         do throws(GatewayRoute.Refusal) {
-            route = try GatewayRoute.find(method: request.method.rawValue, path: request.path, self.style)
+            let method = request.opensWebSocket ? "POST" : request.method.rawValue
+            route = try GatewayRoute.find(method: method, path: request.path, self.style)
         } catch {
             guard self.style == .first else { return respond(HTTP1Response(error.error, self.style)) }
             switch error {
@@ -24,66 +27,94 @@ struct MemberGateway: Sendable {
         guard let body = request.body else {
             return respond(HTTP1Response(GatewayError(code: 3, "etcdserver: request is too large"), self.style))
         }
-        let (who, departure) = (Credentials(request.headers), request.departure)
+        let (who, calls) = (Credentials(request), self.calls.forwarding(request.headers))
+        guard route.form == .unary else { return self.stream(route, request, calls, who, respond) }
         let answer = Task {
             do throws(GatewayError) {
-                if route.form == .unary {
-                    respond(.json(.ok, try await self.call(route, body, who)))
-                } else {
-                    respond(try await self.stream(route, body, who, departure))
-                }
+                respond(.json(.ok, try await Self.call(route, body, calls, who)))
             } catch {
                 respond(HTTP1Response(error, self.style))
             }
         }
         // Who waits for a lock and goes must not get it. What else was asked is carried out, as over HTTP everywhere here.
-        if route.waits { departure.whenGone { answer.cancel() } }
+        if route.waits { request.departure.whenGone { answer.cancel() } }
     }
 
-    private func call(_ route: GatewayRoute, _ body: [UInt8], _ who: Credentials?) async throws(GatewayError) -> [UInt8] {
+    private static func call(
+        _ route: GatewayRoute, _ body: [UInt8], _ calls: OwnCalls, _ who: Credentials?
+    ) async throws(GatewayError) -> [UInt8] {
         let message = try route.message(fromJSON: body)
         let answer: [UInt8]
-        do throws(GRPCStatus) { answer = try await self.calls.call(route.rpc, message, as: who) } catch {
+        do throws(GRPCStatus) { answer = try await calls.call(route.rpc, message, as: who) } catch {
             throw GatewayError(error)
         }
         return try route.json(fromMessage: answer)
     }
 
-    /// The answer begins with the first message: until then its status may still be that of an error.
+    // MARK: Streams
+
+    /// Starts a streaming call before it returns, so that no part of a streaming body is missed.
     private func stream(
-        _ route: GatewayRoute, _ body: [UInt8], _ who: Credentials?, _ departure: Departure
-    ) async throws(GatewayError) -> HTTP1Response {
-        let messages = route.form == .answers ? [try route.message(fromJSON: body)] : try route.messages(fromJSON: body)
+        _ route: GatewayRoute, _ request: HTTP1Request, _ calls: OwnCalls, _ who: Credentials?,
+        _ respond: @escaping @Sendable (HTTP1Response) -> Void
+    ) {
         let pipe = AnswerPipe()
         let call: any OwnStream
         do throws(GRPCStatus) {
-            call = try self.calls.stream(route.rpc, as: who) { await pipe.put($0) }
+            call = try calls.stream(route.rpc, as: who) { await pipe.put($0) }
         } catch {
-            throw GatewayError(error)
+            return respond(HTTP1Response(GatewayError(error), self.style))
         }
-        for message in messages { call.send(message) }
-        call.end()
-        let end = Task { pipe.end(await call.status()) }
-        departure.whenGone { end.cancel() }
-        let first = await pipe.take()
-        if case .end(let status) = first {
-            guard status.code != .ok else { return .json(.ok, []) }
-            let error = GatewayError(status)
-            return .json(error.status(self.style), error.line(self.style))
+        let requests = RequestFeed(route, to: call, maxRequestBytes: self.maxRequestBytes)
+        let end = Task {
+            let status = await call.status()
+            pipe.end(requests.failure.map { GRPCStatus($0) } ?? status)
         }
-        return HTTP1Response(.ok, headers: HTTP1Response.ofJSON) { writer in
-            defer { end.cancel() }
-            try await withTaskCancellationHandler {
-                var next = first
-                while case .message(let message) = next {
-                    try await writer.write(try route.line(fromMessage: message))
-                    next = await pipe.take()
-                }
-                guard case .end(let status) = next, status.code != .ok else { return }
-                try await writer.write(GatewayError(status).line(self.style))
-            } onCancel: {
+        request.departure.whenGone { end.cancel() }
+        request.bodyStream?.consume { requests.receive($0) }
+        if request.opensWebSocket {
+            let headers: HTTPHeaders = request.webSocketToken == nil ? [:] : ["sec-websocket-protocol": "Bearer"]
+            return respond(
+                HTTP1Response(.switchingProtocols, headers: headers) { try await self.write(nil, pipe, route, end, to: $0) })
+        }
+        Task {
+            do throws(GatewayError) {
+                if request.bodyStream == nil { try requests.send(whole: request.body ?? []) }
+            } catch {
                 end.cancel()
+                return respond(HTTP1Response(error, self.style))
             }
+            respond(await self.response(pipe, route, end))
+        }
+    }
+
+    /// The response begins with the first message: until then its status may still be that of an error.
+    private func response(_ pipe: AnswerPipe, _ route: GatewayRoute, _ end: Task<Void, Never>) async -> HTTP1Response {
+        let first = await pipe.take()
+        guard case .end(let status) = first else {
+            return HTTP1Response(.ok, headers: HTTP1Response.ofJSON) { try await self.write(first, pipe, route, end, to: $0) }
+        }
+        guard status.code != .ok else { return .json(.ok, []) }
+        let error = GatewayError(status)
+        return .json(error.status(self.style), error.line(self.style))
+    }
+
+    /// Writes a line for each message of a call, and one for its error.
+    /// - Parameter end: Cancelling it cancels the call.
+    private func write(
+        _ first: AnswerPipe.Item?, _ pipe: AnswerPipe, _ route: GatewayRoute, _ end: Task<Void, Never>, to writer: HTTP1Writer
+    ) async throws {
+        defer { end.cancel() }
+        try await withTaskCancellationHandler {
+            var next = if let first { first } else { await pipe.take() }
+            while case .message(let message) = next {
+                try await writer.write(try route.line(fromMessage: message))
+                next = await pipe.take()
+            }
+            guard case .end(let status) = next, status.code != .ok else { return }
+            try await writer.write(GatewayError(status).line(self.style))
+        } onCancel: {
+            end.cancel()
         }
     }
 }
@@ -157,6 +188,12 @@ private final class AnswerPipe: Sendable {
     }
 }
 
+extension GRPCStatus {
+    fileprivate init(_ error: GatewayError) {
+        self.init(GRPCStatus.Code(rawValue: UInt8(clamping: error.code)), error.message)
+    }
+}
+
 extension GatewayError {
     fileprivate init(_ status: GRPCStatus) {
         self.init(code: Int(status.code.rawValue), status.message)
@@ -186,10 +223,28 @@ extension HTTP1Response {
 }
 
 extension Credentials {
-    /// As etcd's gateway passes them on: a field `Grpc-Metadata-Token`, else `Authorization`, without a scheme. Certificates do
-    /// not count here.
-    fileprivate convenience init?(_ headers: HTTPHeaders) {
-        guard let token = headers.first(name: "grpc-metadata-token") ?? headers.first(name: "authorization") else { return nil }
+    /// As etcd's gateway passes them on: the header `Grpc-Metadata-Token`, else `Authorization`. Certificates do not count here.
+    fileprivate convenience init?(_ request: HTTP1Request) {
+        let header = request.headers.first(name: "grpc-metadata-token") ?? request.headers.first(name: "authorization")
+        guard let token = header ?? request.webSocketToken else { return nil }
         self.init(token: token, commonName: nil)
+    }
+}
+
+extension HTTP1Request {
+    /// Browsers cannot set headers on a WebSocket, so they offer the subprotocols `Bearer, TOKEN`.
+    fileprivate var webSocketToken: String? {
+        let protocols = self.headers[canonicalForm: "sec-websocket-protocol"]
+        return self.opensWebSocket && protocols.count == 2 && protocols[0] == "Bearer" ? String(protocols[1]) : nil
+    }
+}
+
+extension OwnCalls {
+    /// With the metadata of a gateway request.
+    fileprivate func forwarding(_ headers: HTTPHeaders) -> OwnCalls {
+        var calls = self
+        calls.requiresLeader = headers.first(name: "grpc-metadata-hasleader") == "true"
+        calls.timeout = headers.first(name: "grpc-timeout")
+        return calls
     }
 }

@@ -5,11 +5,12 @@ internal import Platform
 internal import MemberCore
 
 /// What a member answers beside gRPC, over HTTP/1 and HTTP/2: on its client URLs, and on its metrics URLs all but the version.
-/// Paths, bodies and header fields are those of etcd 3.5, without those that let the pages of any site read the answers.
+/// Paths, bodies and header fields are those of etcd.
 struct MemberHTTP: Sendable {
     let mailbox: Mailbox<MemberMessage>
     let meter: DiskMeter
     let peers: PeerMeter
+    let access: HTTPAccessRules
     var isForMetrics = false
     /// Whether HTTP has URLs of its own, and these are for gRPC alone.
     var isElsewhere = false
@@ -17,6 +18,17 @@ struct MemberHTTP: Sendable {
     var gateway: HTTP1Handler?
 
     func handle(_ request: HTTP1Request, _ respond: @escaping @Sendable (HTTP1Response) -> Void) {
+        guard !self.isForMetrics else { return self.route(request, respond) }
+        if let rejection = self.access.rejection(of: request) { return respond(rejection) }
+        let headers = self.access.headers(for: request)
+        self.route(request) { response in
+            var response = response
+            response.headers.add(contentsOf: headers)
+            respond(response)
+        }
+    }
+
+    private func route(_ request: HTTP1Request, _ respond: @escaping @Sendable (HTTP1Response) -> Void) {
         // Whatever the path: a plain `option httpchk` of HAProxy asks so for `/`. On the metrics URLs etcd does not.
         if request.method == .OPTIONS, !self.isForMetrics { return respond(HTTP1Response(.ok)) }
         let path = request.path

@@ -6,6 +6,23 @@ internal import Synchronization
 /// but for the network. `who` is the one whose call it serves.
 struct OwnCalls: Sendable {
     private let place = ServerPlace()
+    /// Whether the client would rather get an error than wait while there is no leader.
+    var requiresLeader = false
+    /// The value of `grpc-timeout` for each call.
+    var timeout: String?
+
+    /// With the metadata of a client's gRPC call. Its deadline needs no forwarding: the client cancels the call.
+    func forwarding(_ metadata: Metadata) -> OwnCalls {
+        var calls = self
+        calls.requiresLeader = metadata.requiresLeader
+        return calls
+    }
+
+    private func request(_ who: Credentials?) -> InnerRequest {
+        let fields = [("token", who?.token), ("hasleader", self.requiresLeader ? "true" : nil), ("grpc-timeout", self.timeout)]
+        return InnerRequest(
+            metadata: fields.compactMap { name, value in value.map { (name, $0) } }, commonName: who?.commonName)
+    }
 
     /// Serves the calls from now on: the server's methods may be made of these calls.
     func connect(to server: HTTPServer) { self.place.server.withLock { $0.server = server } }
@@ -19,7 +36,7 @@ struct OwnCalls: Sendable {
     ///
     /// - Throws: The status of a call that failed.
     func call(_ path: String, _ message: [UInt8], as who: Credentials?) async throws(GRPCStatus) -> [UInt8] {
-        try await self.server().call(path, message, InnerRequest(who))
+        try await self.server().call(path, message, self.request(who))
     }
 
     /// Begins a streaming call, such as `/etcdserverpb.Watch/Watch`.
@@ -29,7 +46,7 @@ struct OwnCalls: Sendable {
     func stream(
         _ path: String, as who: Credentials?, onMessage: @escaping @Sendable ([UInt8]) async -> Bool
     ) throws(GRPCStatus) -> any OwnStream {
-        try self.server().stream(path, InnerRequest(who), onMessage: onMessage)
+        try self.server().stream(path, self.request(who), onMessage: onMessage)
     }
 
     /// Answers calls of clients, from any thread: for services that answer later.
@@ -51,17 +68,12 @@ protocol OwnStream: Sendable {
     func send(_ message: [UInt8])
     /// Says that no more messages come. A call of one request, such as a snapshot, begins to be answered without it.
     func end()
+    func cancel()
     /// Waits for the end of the call, and says how it ended. A waiting task that is cancelled cancels the call.
     func status() async -> GRPCStatus
 }
 
 extension InnerStream: OwnStream {}
-
-extension InnerRequest {
-    fileprivate init(_ who: Credentials?) {
-        self.init(metadata: who?.token.map { [("token", $0)] } ?? [], commonName: who?.commonName)
-    }
-}
 
 extension Credentials {
     /// Who asks, as the connection of a call says it; nil where it says nothing.

@@ -60,17 +60,21 @@ public final class MemberServer: Sendable {
         let metered = MeteredDisk(disk: disk, meter: meter, log: place.log, database: place.database)
         let services = MemberServices(mailbox: mailbox, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval))
         let ownCalls = OwnCalls()
-        var http = MemberHTTP(mailbox: mailbox, meter: meter, peers: services.peers)
+        var http = MemberHTTP(mailbox: mailbox, meter: meter, peers: services.peers, access: HTTPAccessRules(configuration))
         if configuration.hasGateway {
             let style = configuration.level < .v36 ? GatewayStyle.first : .second
-            http.gateway = MemberGateway(calls: ownCalls, style: style).handle
+            http.gateway = MemberGateway(calls: ownCalls, style: style, maxRequestBytes: configuration.maximumJSONBytes).handle
         }
         let metricsServer = try SideServers(configuration, security, http, group)
         http.isElsewhere = !configuration.listenClientHTTPURLs.isEmpty
+        var methods = ConcurrencyServices(ownCalls, leader: services.leader).added(to: services.methods)
+        if configuration.level >= .v37 {
+            methods = RangeStreams(calls: ownCalls, chunkBytes: configuration.maximumRequestBytes).added(to: methods)
+        }
         let server = HTTPServer(
             configuration: try HTTPServerConfiguration(
                 member: configuration, urls: configuration.listenClientURLs, security: security),
-            methods: ConcurrencyServices(ownCalls, leader: services.leader).added(to: services.methods), group: group,
+            methods: methods, group: group,
             onOpen: {
                 metricsServer?.open()
                 onServing()
@@ -136,6 +140,9 @@ public final class MemberServer: Sendable {
                     let transport = PeerTransport(
                         configuration, core.identity, remotes: joined?.members ?? [], disk: disk, group: group,
                         mailbox: services.mailbox, security: security, meter: services.peers)
+                    // Before the first entry is applied: the others' releases decide how.
+                    transport.update(core)
+                    core.recordReleases((try? transport.releases(timeout: .seconds(1)).wait()) ?? [:])
                     try core.checkHashes(transport)
                     let chronicler = Chronicler(core, isJoining: joined != nil, opening: circumstances.uptime, clock, log)
                     let thread = MemberThread(core, services, server, transport, clock, chronicler)
@@ -210,12 +217,17 @@ private struct SideServers {
     }
 }
 
+extension MemberConfiguration {
+    /// The largest request to the JSON gateway, which has the same values in base64.
+    fileprivate var maximumJSONBytes: Int { (self.maximumRequestBytes + 512 << 10) / 3 * 4 + 64 << 10 }
+}
+
 extension HTTPServerConfiguration {
     fileprivate init(member: MemberConfiguration, urls: [String], security: ServingSecurity) throws(MemberError) {
         try self.init(urls: urls, security: security.clients)
         self.limits.maxMessageSize = member.maximumRequestBytes + 512 << 10
-        // The JSON gateway's requests have the same values in base64.
-        self.limits.maxHTTP1Body = self.limits.maxMessageSize / 3 * 4 + 64 << 10
+        self.limits.maxHTTP1Body = member.maximumJSONBytes
+        self.streamsBody = { GatewayRoute.isStreaming($0) }
         self.limits.maxConcurrentStreams = member.maximumConcurrentStreams
         // The log and the database need files too, whoever connects. So do peers: see ``PeerTransport``.
         let files = OpenFiles.limit

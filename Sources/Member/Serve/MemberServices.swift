@@ -95,6 +95,13 @@ private final class RequestStream: StreamHandler {
     func closed(_ end: StreamEnd) { self.mailbox.send(.streamEnded(self.id, nil)) }
 }
 
+extension WireMessage {
+    /// Decodes the request message of a call.
+    init(request bytes: [UInt8]) throws(GRPCStatus) {
+        do throws(WireError) { self = try Self(decoding: bytes) } catch { throw .unmarshalling(error) }
+    }
+}
+
 extension GRPCStatus {
     static func unmarshalling(_ error: WireError) -> GRPCStatus {
         GRPCStatus(.internal, "grpc: error unmarshalling request: \(error)")

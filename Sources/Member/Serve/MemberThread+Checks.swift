@@ -67,7 +67,6 @@ extension MemberCore {
     mutating func checkHashes(_ transport: PeerTransport) throws(MemberError) {
         let members = self.store.members.map(\.id)
         guard self.configuration.initialCorruptCheck, self.store.appliedIndex > 0, members.count > 1 else { return }
-        transport.update(self)
         let own: HashKVResponse
         do throws(StoreError) { own = try self.store.hashKV(HashKVRequest()) } catch {
             throw MemberError(.corrupt, error.message)

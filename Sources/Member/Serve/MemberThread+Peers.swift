@@ -21,7 +21,7 @@ extension MemberThread {
             guard let keepAlive = try? LeaseKeepAliveRequest(decoding: body[...]) else { return respond(.malformed) }
             let stream = StreamID(raw: 1 << 63 | self.nextNumber())
             self.peerKeepAlives[stream] = respond
-            events.append(.keepAlive(stream, keepAlive))
+            events.append(.keepAlive(stream, keepAlive, .ofMember))
         case .leasesInternal:
             guard let ask = (try? LeaseInternalRequest(decoding: body[...]))?.timeToLive else { return respond(.malformed) }
             guard self.core.isLeader else { return respond(.text(500, "not leader")) }
@@ -33,7 +33,7 @@ extension MemberThread {
                 respond(PeerReply(status: 200, fields: Self.protobuf, body: LeaseInternalResponse(response).encoded()))
             }
             events.append(.call(caller, .leaseTimeToLive(ask), .ofMember))
-        case .promote(let id):
+        case .promote(let id, let token):
             guard self.core.isLeader else { return respond(.text(500, "not leader")) }
             let transport = self.transport
             let caller = self.caller { answer in
@@ -44,7 +44,13 @@ extension MemberThread {
                 case .failure(let error): respond(.text(error == .learnerNotReady ? 412 : 500, error.message))
                 }
             }
-            events.append(.call(caller, .memberPromote(MemberPromoteRequest(id: id)), .ofMember))
+            // A client that the follower knew by its certificate has no token. A peer with a certificate can vouch for it.
+            let security = self.core.configuration.peerSecurity
+            let isVouchedFor =
+                (security.requiresCertificate || security.trustedAuthoritiesFile != nil)
+                && self.core.configuration.listenPeerURLs.allSatisfy(MemberURL.isSecure)
+            let who = token == nil && isVouchedFor ? .ofMember : Credentials(token: token, commonName: nil)
+            events.append(.call(caller, .memberPromote(MemberPromoteRequest(id: id)), who))
         case .hashKV:
             guard let revision = try? PeerHashKV.read(request: body) else {
                 return respond(.text(400, "error unmarshalling request"))
@@ -86,7 +92,8 @@ extension MemberThread {
             case .timeToLive(_, let request, _):
                 self.transport.request(
                     .POST, leader, PeerPath.leasesInternal, body: LeaseInternalRequest(request).encoded(), isRepeatable: true)
-            case .promote(_, let id): self.transport.request(.POST, leader, "\(PeerPath.promotion)/\(id)")
+            case .promote(_, let id, let token):
+                self.transport.request(.POST, leader, "\(PeerPath.promotion)/\(id)", token: token)
             }
         answer.whenComplete { mailbox.send(.forwarded(forward, $0)) }
     }
@@ -113,7 +120,7 @@ extension MemberThread {
                 return self.respond(caller, .failure(error), &batch)
             }
             self.respond(caller, response.map { .success(.other($0)) } ?? .failure(.timedOut), &batch)
-        case .promote(let caller, _): self.respond(caller, self.promotion(answer), &batch)
+        case .promote(let caller, _, _): self.respond(caller, self.promotion(answer), &batch)
         }
     }
 
@@ -127,31 +134,26 @@ extension MemberThread {
         case 412:
             let text = String(decoding: answer.body, as: UTF8.self)
             return .failure(text.contains("in sync with leader") ? .learnerNotReady : .memberNotLearner)
-        default: return .failure(.timedOut)
+        default:
+            let text = String(decoding: answer.body, as: UTF8.self)
+            guard text.contains("user name is empty") else { return .failure(.timedOut) }
+            return .failure(
+                StoreError(
+                    code: 7, message: "etcdserver: the leader needs a token to promote: log in, or ask the leader itself"))
         }
     }
 
     // MARK: Releases
 
-    /// As the leader: asks all others what they are, when it becomes it and every 4 s from then on.
+    /// Asks all others for their releases: as the leader every 4 s, and otherwise when one has connected.
     mutating func requestVersions(_ uptime: Duration) {
-        guard self.core.isLeader else {
-            self.askedVersions = nil
-            return
-        }
-        if let last = self.askedVersions, uptime - last < .seconds(4) { return }
+        if !self.core.isLeader { self.askedVersions = nil }
+        let isDue = self.core.isLeader && (self.askedVersions.map { uptime - $0 >= .seconds(4) } ?? true)
+        guard isDue || self.hasNewContact, self.core.store.members.count > 1 else { return }
+        self.hasNewContact = false
+        self.askedVersions = self.core.isLeader ? uptime : nil
         let others = self.core.store.members.map(\.id).filter { $0 != self.core.identity.memberID }
-        guard !others.isEmpty else { return }
-        self.askedVersions = uptime
-        let (mailbox, transport) = (self.mailbox, self.transport)
-        let answers = others.map { id in
-            transport.request(.GET, id, PeerPath.version)
-                .map { (id, $0.status == 200 ? (try? PeerVersion(json: $0.body))?.server : nil) }
-                .flatMapErrorThrowing { _ in (id, nil) }
-        }
-        EventLoopFuture.whenAllSucceed(answers, on: transport.loop).whenSuccess { versions in
-            mailbox.send(.versions(Dictionary(versions) { first, _ in first }))
-        }
+        self.transport.releases(of: others, timeout: .seconds(5)).whenSuccess { [mailbox] in mailbox.send(.versions($0)) }
     }
 }
 

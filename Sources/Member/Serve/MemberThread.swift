@@ -30,6 +30,8 @@ struct MemberThread: ~Copyable {
     var peerKeepAlives: [StreamID: @Sendable (PeerReply) -> Void] = [:]
     /// When this member, as the leader, last asked the others for their releases.
     var askedVersions: Duration?
+    /// Whether a peer has connected since then. It may have been restarted with another release.
+    var hasNewContact = false
     /// When the members' keys were last compared, or this one started.
     var askedHashes: Duration?
     /// Hashes to be worked out, by a thread of their own.
@@ -60,7 +62,6 @@ struct MemberThread: ~Copyable {
     /// - Returns: Why it could not.
     consuming func run() -> MemberError? {
         var failure: MemberError?
-        self.transport.update(self.core)
         self.users.show(self.core.isAuthEnabled)
         let (hashing, reading, passwords) = (self.hashing, self.reading, self.passwords)
         for (name, work) in [("hash", hashing), ("read", reading)] {
@@ -164,7 +165,9 @@ struct MemberThread: ~Copyable {
         case .peer(let messages): for message in messages { events.append(.message(message)) }
         case .unreachable(let id): events.append(.unreachable(id))
         case .disconnected(let id): events.append(.disconnected(id))
-        case .contact(let id, let isThere): events.append(.contact(id, isThere: isThere))
+        case .contact(let id, let isThere):
+            if isThere { self.hasNewContact = true }
+            events.append(.contact(id, isThere: isThere))
         case .resign(let reply): events.append(.resign(self.caller { _ in reply() }))
         case .snapshotSent(let id, let succeeded):
             self.chronicler.write(.snapshotEnded(id, succeeded: succeeded), self.clock.uptime())

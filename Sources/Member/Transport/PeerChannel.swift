@@ -23,8 +23,9 @@ final class PeerChannel: ChannelInboundHandler {
     /// Ends a connection that asks for nothing: there is room for so many.
     private var deadline: Scheduled<Void>?
 
-    /// The largest body but for snapshots: a message may hold entries of 1 MiB, and a little more.
-    private static let limit = 64 << 20
+    /// The largest body of a Raft message, which holds entries, and that of any other request but a snapshot.
+    private static let maxMessageBytes = 64 << 20
+    private static let maxRequestBytes = 64 << 10
 
     init(_ transport: PeerTransport) { self.transport = transport }
 
@@ -78,7 +79,8 @@ final class PeerChannel: ChannelInboundHandler {
     private func receive(_ context: ChannelHandlerContext, _ part: ByteBuffer) {
         if let snapshot = self.snapshot { return snapshot.receive(part.readableBytesView) }
         guard let count = self.request?.body.count else { return }
-        guard count + part.readableBytes <= Self.limit else { return context.close(promise: nil) }
+        let limit = self.request?.decision.answer == .receiveMessage ? Self.maxMessageBytes : Self.maxRequestBytes
+        guard count + part.readableBytes <= limit else { return context.close(promise: nil) }
         self.request?.body += part.readableBytesView
     }
 

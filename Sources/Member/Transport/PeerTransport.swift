@@ -71,6 +71,13 @@ final class PeerTransport: Sendable {
             for address in listening.addresses {
                 listeners.append(try await self.listen(address, listening.security[address]))
             }
+            for (address, local) in zip(listening.addresses, listeners.map(\.localAddress)) {
+                // The host may have no IPv6, or the port may be in use there.
+                guard let wildcard = HTTPServerConfiguration.Address.ipv6Counterpart(of: local),
+                    let listener = try? await self.listen(wildcard, listening.security[address], isIPv6Only: true)
+                else { continue }
+                listeners.append(listener)
+            }
         } catch {
             for listener in listeners { try? await listener.close() }
             throw error
@@ -88,10 +95,10 @@ final class PeerTransport: Sendable {
     }
 
     private func listen(
-        _ address: HTTPServerConfiguration.Address, _ security: HTTPServerConfiguration.Security?
+        _ address: HTTPServerConfiguration.Address, _ security: HTTPServerConfiguration.Security?, isIPv6Only: Bool = false
     ) async throws -> any Channel {
         let (bounds, timeout) = (self.bounds, PeerContext.handshakeTimeout)
-        let bootstrap = ServerBootstrap(group: self.group)
+        var bootstrap = ServerBootstrap(group: self.group)
             .serverChannelOption(.backlog, value: 128)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             // What is under way to a peer that reads slowly; raft holds back long before that.
@@ -104,6 +111,10 @@ final class PeerTransport: Sendable {
                     try channel.pipeline.syncOperations.addHandler(PeerChannel(self))
                 }
             }
+        if isIPv6Only {
+            bootstrap = bootstrap.serverChannelOption(
+                ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: 1)
+        }
         switch address {
         case .tcp(let host, let port):
             return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1).bind(host: host, port: port).get()
@@ -189,17 +200,31 @@ final class PeerTransport: Sendable {
 
     /// A request to another member, with the headers that members tell each other.
     ///
-    /// - Parameter isRepeatable: Whether it may come twice; then it may go over a connection that was used before.
+    /// - Parameters:
+    ///   - isRepeatable: Whether it may come twice; then it may go over a connection that was used before.
+    ///   - token: Of the client on whose behalf it is made.
     func request(
-        _ method: HTTPMethod, _ member: UInt64, _ path: String, body: [UInt8] = [], isRepeatable: Bool = false
+        _ method: HTTPMethod, _ member: UInt64, _ path: String, body: [UInt8] = [], isRepeatable: Bool = false,
+        token: String? = nil, timeout: TimeAmount = .seconds(5)
     ) -> EventLoopFuture<PeerClient.Answer> {
-        let headers = self.context.headers(to: nil)
+        let headers = self.context.headers(to: nil) + (token.map { [(name: "Authorization", value: $0)] } ?? [])
         let client = PeerClient(dialer: self.context.dialer, group: self.context.loop, kept: isRepeatable ? self.kept : nil)
         let none = self.context.loop.makeFailedFuture(ChannelError.ioOnClosedChannel) as EventLoopFuture<PeerClient.Answer>
         // One that changes over to TLS, or moves, may not be there yet at the first URL.
         return self.urls(of: member).prefix(isRepeatable || method == .GET ? 4 : 1).reduce(none) { answer, url in
-            answer.flatMapError { _ in client.send(method, url, path, headers: headers, body: body) }
+            answer.flatMapError { _ in client.send(method, url, path, headers: headers, body: body, timeout: timeout) }
         }
+    }
+
+    /// The release that each member reports; nil for one that does not respond.
+    /// - Parameter members: Nil for all known peers.
+    func releases(of members: [UInt64]? = nil, timeout: TimeAmount) -> EventLoopFuture<[UInt64: String?]> {
+        let answers = (members ?? Array(self.book.peers().keys)).map { id in
+            self.request(.GET, id, PeerPath.version, timeout: timeout)
+                .map { (id, $0.status == 200 ? (try? PeerVersion(json: $0.body))?.server : nil) }
+                .flatMapErrorThrowing { _ in (id, nil) }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: self.loop).map { Dictionary($0) { first, _ in first } }
     }
 
     // MARK: In

@@ -26,6 +26,10 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var listenClientHTTPURLs: [String] = []
     /// Whether the API is served in JSON too.
     public var hasGateway = true
+    /// The origins whose web pages may call the HTTP API, or `*` for all. Unlike in etcd, none may by default.
+    public var allowedOrigins: [String] = []
+    /// The names that plaintext HTTP requests may have in their `Host` header. Empty or `*` for all.
+    public var allowedHosts: [String] = []
     /// Where `/metrics` and `/health` are served besides the client URLs.
     public var listenMetricsURLs: [String] = []
     /// Whether metrics tell how long the calls of clients took.

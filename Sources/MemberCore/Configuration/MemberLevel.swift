@@ -2,12 +2,14 @@
 public enum MemberLevel: String, Sendable, Hashable, CaseIterable, Comparable {
     case v35 = "3.5"
     case v36 = "3.6"
+    case v37 = "3.7"
 
-    /// What the member says its version is.
+    /// The version that the member reports: the etcd release whose behaviour it matches.
     public var server: String {
         switch self {
-        case .v35: "3.5.21"
+        case .v35: "3.5.33"
         case .v36: "3.6.14"
+        case .v37: "3.7.1"
         }
     }
 

@@ -40,7 +40,7 @@ struct MemberSetting: Sendable {
         // Ours alone.
         .used("etcd-version") { (it, text) throws(Expected) in
             guard let level = MemberLevel(rawValue: text) else {
-                throw Expected(what: MemberLevel.allCases.map(\.rawValue).joined(separator: " or "))
+                throw Expected(what: "one of " + MemberLevel.allCases.map(\.rawValue).joined(separator: ", "))
             }
             it.level = level
         },
@@ -68,6 +68,8 @@ struct MemberSetting: Sendable {
         // Any other word is as good as `basic`, as in etcd.
         .used("metrics") { (it, text) throws(Expected) in it.timesCalls = text == "extensive" },
         .bool("enable-grpc-gateway") { $0.hasGateway = $1 },
+        .used("cors") { (it, text) throws(Expected) in it.allowedOrigins = items(text) },
+        .used("host-whitelist") { (it, text) throws(Expected) in it.allowedHosts = items(text) },
         .used("max-snapshots") { (it, text) throws(Expected) in it.maximumSnapshots = try count(text, most: 1_000_000) },
         .used("max-wals") { (it, text) throws(Expected) in it.maximumLogs = try count(text, most: 1_000_000) },
         .used("quota-backend-bytes") { (it, text) throws(Expected) in it.quotaBytes = try number(text, Int64.min...Int64.max) },
@@ -212,7 +214,7 @@ struct MemberSetting: Sendable {
     private static let meaningless: [MemberSetting] = [
         ignored(
             "backend-bbolt-freelist-type", "backend-batch-interval", "backend-batch-limit", "discovery-fallback",
-            "v2-deprecation", "cors", "host-whitelist",
+            "v2-deprecation",
             "logger", "log-outputs", "log-output", "log-package-levels", "log-rotation-config-json", "log-format",
             "proxy-failure-wait", "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout",
             "raft-read-timeout", "raft-write-timeout",

@@ -182,8 +182,8 @@ extension MemberParts {
         if let cluster = cluster.flatMap(ReleaseVersion.init)?.release {
             let name = "\(cluster.major).\(cluster.minor)"
             if cluster > own {
-                return "is of a cluster of etcd \(name), and this member is one of \(level.rawValue); start it as one of "
-                    + "\(name), and go back with `etcdctl downgrade enable \(level.rawValue)` first"
+                return "is of a cluster of etcd \(name), and this member is one of \(level.rawValue); start it with "
+                    + "--etcd-version \(name); to go back, run `etcdctl downgrade enable \(level.rawValue)` first"
             }
             // 3.0 is what a cluster is of before its members know each other.
             if level > .v35, cluster.minor > 0, cluster < own, !cluster.isJustBefore(own) {
@@ -194,8 +194,8 @@ extension MemberParts {
         // Releases up to 3.5 know of no such row, and nothing else differs.
         if level > .v35, let storage = storage.flatMap(ReleaseVersion.init)?.release, storage > own {
             let name = "\(storage.major).\(storage.minor)"
-            return "was written by etcd \(name), and this member is one of \(level.rawValue); start it as one of \(name) until "
-                + "its status says that its storage is of \(level.rawValue)"
+            return "was written by etcd \(name), and this member is one of \(level.rawValue); start it with "
+                + "--etcd-version \(name) until its status says that its storage is of \(level.rawValue)"
         }
         return nil
     }

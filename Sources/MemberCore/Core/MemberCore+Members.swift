@@ -38,10 +38,10 @@ extension MemberCore {
             caller, .members, ConfChange(kind: .updateNode, nodeID: request.id, context: member.json()))
     }
 
-    mutating func promoteMember(_ caller: Caller, _ id: UInt64) {
+    mutating func promoteMember(_ caller: Caller, _ id: UInt64, by who: Credentials?) {
         guard let member = self.store.members.first(where: { $0.id == id }) else { return self.refuse(caller, .memberNotFound) }
         guard member.isLearner else { return self.refuse(caller, .memberNotLearner) }
-        guard self.isLeader else { return self.forward(.promote(caller, id), caller) }
+        guard self.isLeader else { return self.forward(.promote(caller, id, token: who?.token), caller) }
         let match = self.raft.status.progress.first { $0.id == id }?.match ?? 0
         guard Double(match) >= 0.9 * Double(self.raft.lastIndex) else { return self.refuse(caller, .learnerNotReady) }
         if let error = self.refusalOfPromoting { return self.refuse(caller, error) }
@@ -102,7 +102,8 @@ extension MemberCore {
         member.id == self.identity.memberID || self.contacts.isSettled(member.id, at: self.uptime)
     }
 
-    /// A learner too is added only while all voters are there: it is to vote soon.
+    /// The connected voters must be a quorum of the cluster with the new member, even if that is a learner: it is to vote soon.
+    /// So five members can add one while one is down, and three cannot.
     private func refusal(ofAdding request: MemberAddRequest) -> StoreError? {
         guard self.configuration.strictReconfigCheck else { return nil }
         let voters = self.voters
@@ -110,7 +111,8 @@ extension MemberCore {
         // The second member of a cluster cannot be waited for before it is added.
         let isSecond = started == 1 && voters.count == 1
         if !request.isLearner, !isSecond, started < (voters.count + 1) / 2 + 1 { return .notEnoughStarted }
-        return voters.allSatisfy({ self.isConnected($0) }) ? nil : .unhealthy
+        let connected = voters.count { self.isConnected($0) }
+        return voters.count == 1 || connected >= (voters.count + 1) / 2 + 1 ? nil : .unhealthy
     }
 
     /// The learner has started, or it would not be in sync.

@@ -31,7 +31,10 @@ extension MemberCore {
             self.withWatches { $0.close(stream, &$1) }
         case .watchPaused(let stream): self.withWatches { $0.pause(stream, &$1) }
         case .watchResumed(let stream): self.withWatches { $0.resume(stream, &$1) }
-        case .keepAlive(let stream, let request, _):
+        case .keepAlive(let stream, let request, let who):
+            if let error = self.refusal(ofRenewing: request.id, who) {
+                return self.effects.keepAlives.append((stream, .failure(error)))
+            }
             if !self.isLeader, self.leader != 0 { return self.effects.forwards.append(.keepAlive(stream, request)) }
             self.reads.add(.keepAlive(stream, request), until: self.uptime + self.requestTimeout)
         case .passwordChecked(let check, let isRight): self.continueLogin(check, isRight: isRight)
@@ -46,7 +49,9 @@ extension MemberCore {
         case .snapshotSent(let id, let succeeded):
             if !succeeded { self.catchingUp.end(id) }
             self.raft.reportSnapshot(id, succeeded: succeeded)
-        case .versions(let versions): self.agreeOnVersion(versions)
+        case .versions(let versions):
+            self.recordReleases(versions)
+            self.agreeOnVersion(versions)
         case .defragmented(let result): self.continueDefragmentation(result.map { $0 })
         }
     }
@@ -109,10 +114,13 @@ extension MemberCore {
         case .memberAdd(let add): self.addMember(caller, add)
         case .memberRemove(let remove): self.removeMember(caller, remove.id)
         case .memberUpdate(let update): self.updateMember(caller, update)
-        case .memberPromote(let promote): self.promoteMember(caller, promote.id)
+        case .memberPromote(let promote): self.promoteMember(caller, promote.id, by: who)
         case .moveLeader(let move): self.moveLeader(caller, to: move.targetID)
         case .downgrade(let downgrade): self.requestDowngrade(caller, downgrade)
         case .defragment: self.defragment(caller)
+        // Since 3.7 a client may ask whether it has to log in.
+        case .auth(.status) where self.configuration.level >= .v37:
+            self.propose(caller, .authStatus(AuthStatusRequest()), by: .ofMember)
         case .auth(let call):
             if let operation = call.operation { return self.propose(caller, operation, by: who) }
             self.reads.add(.call(caller, request, nil), until: self.uptime + self.requestTimeout)
@@ -120,7 +128,7 @@ extension MemberCore {
         }
     }
 
-    private func invalid(_ operation: InternalRaftRequest.Operation) -> StoreError? {
+    func invalid(_ operation: InternalRaftRequest.Operation) -> StoreError? {
         do throws(StoreError) {
             try self.store.validate(operation)
             return nil
@@ -189,7 +197,8 @@ extension MemberCore {
         case .leaseGrant: cost = 64
         default: return nil
         }
-        guard self.files.sizeBytes + Int64(cost) > self.files.quotaBytes else { return nil }
+        // A transaction that only deletes must get through.
+        guard cost > 0, self.files.sizeBytes + Int64(cost) > self.files.quotaBytes else { return nil }
         self.propose(
             .alarm(AlarmRequest(action: .activate, memberID: self.identity.memberID, alarm: .noSpace)))
         return .noSpace
@@ -224,6 +233,9 @@ extension MemberCore {
             switch read {
             case .call(let caller, .downgrade(let request), _): self.downgrade(caller, request)
             case .call(let caller, .auth(.authenticate(let request)), _): self.beginLogin(caller, request)
+            // A member that lost the leadership meanwhile no longer sees renewals.
+            case .call(let caller, .leaseTimeToLive(let request), let who) where !self.isLeader:
+                self.forward(.timeToLive(caller, request, who), caller)
             case .call(let caller, let request, let who): self.respond(caller, self.response(to: request, who))
             case .permission(let caller, let txn, let who): self.proposeIfPermitted(caller, txn, by: who)
             case .keepAlive(let stream, let request):
@@ -296,7 +308,13 @@ extension PutRequest {
 extension TxnRequest {
     fileprivate var cost: Int {
         func cost(_ operations: [RequestOp]) -> Int {
-            operations.reduce(0) { if case .put(let put) = $1 { $0 + put.cost } else { $0 } }
+            operations.reduce(0) { sum, operation in
+                switch operation {
+                case .put(let put): sum + put.cost
+                case .txn(let nested): sum + nested.cost
+                case .range, .deleteRange: sum
+                }
+            }
         }
         return max(cost(self.success), cost(self.failure))
     }

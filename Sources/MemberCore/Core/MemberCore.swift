@@ -51,7 +51,8 @@ package struct MemberCore: ~Copyable {
         case keepAlive(StreamID, LeaseKeepAliveRequest)
         /// What comes of it is to be told if ``refusal(ofTelling:to:)`` has nothing against it.
         case timeToLive(Caller, LeaseTimeToLiveRequest, Credentials?)
-        case promote(Caller, UInt64)
+        /// The leader checks the token again.
+        case promote(Caller, UInt64, token: String?)
     }
 
     /// What is to be done about it.
@@ -84,6 +85,8 @@ package struct MemberCore: ~Copyable {
     var reads: Reads
     var catchingUp = CatchingUp()
     var contacts = PeerContacts()
+    /// The transaction rules of each other member's release, as last reported.
+    private var peerRules: [UInt64: TxnRules] = [:]
     /// The oldest first.
     var moves: [LeaderMove] = []
     /// The answers to compactions whose clients wait until the rows are gone.
@@ -143,7 +146,7 @@ package struct MemberCore: ~Copyable {
         self.store = parts.store
         let start = planted(.repeatsRequestIDs) ? 0 : parts.firstRequestID
         self.proposals = Proposals(memberID: parts.identity.memberID, start: start)
-        self.reads = Reads(start: parts.firstRequestID)
+        self.reads = Reads(memberID: parts.identity.memberID, start: parts.firstRequestID)
         self.watches = WatchStreams(
             progressInterval: configuration.watchProgressInterval,
             fragmentBytes: configuration.maximumRequestBytes + 512 << 10)
@@ -303,6 +306,7 @@ package struct MemberCore: ~Copyable {
         if !planted(.watchesLostWithSnapshot) { store.adoptWatches(of: &self.store) }
         let passwords = self.store.passwords
         self.store = store
+        self.forgetReleases(of: self.store.removedMembers)
         self.updateTokens(passwords)
         self.files.recordLoaded(self.store)
         self.revoking = [:]
@@ -357,7 +361,24 @@ package struct MemberCore: ~Copyable {
         } catch {
             throw MemberError(.corrupt, "the log has an impossible change of members: \(error)")
         }
-        if change.kind == .removeNode, change.nodeID == self.identity.memberID { self.effects.isRemoved = true }
+        guard change.kind == .removeNode else { return }
+        self.forgetReleases(of: [change.nodeID])
+        if change.nodeID == self.identity.memberID { self.effects.isRemoved = true }
+    }
+
+    // MARK: Releases of peers
+
+    /// Takes note of the other members' releases. Entries are applied by the rules of the oldest, so that this member keeps the
+    /// same data as the etcd members beside it; see ``TxnRules``.
+    /// - Parameter releases: Nil for a member that did not respond. It keeps the release that it reported last.
+    package mutating func recordReleases(_ releases: [UInt64: String?]) {
+        for (id, release) in releases { self.peerRules[id] = release.flatMap { TxnRules(release: $0) } ?? self.peerRules[id] }
+        self.forgetReleases(of: self.store.removedMembers)
+    }
+
+    private mutating func forgetReleases(of members: [UInt64]) {
+        for id in members { self.peerRules[id] = nil }
+        self.store.txnRules = self.peerRules.values.reduce(.current) { $0.intersection($1) }
     }
 
     // MARK: Watches, files

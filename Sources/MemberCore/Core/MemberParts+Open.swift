@@ -169,12 +169,9 @@ extension MemberParts {
     ) throws(MemberError) -> Store {
         // Leases live at least one and a half elections, in whole seconds.
         let minimum = (configuration.electionTimeout.nanoseconds * 3 / 2 + 999_999_999) / 1_000_000_000
-        // What stands in the log is applied as etcd's members do it: they may be in the same cluster, and must hold the same.
-        // What clients ask of this member is looked at before it gets there.
         let options = Store.Options(
             clusterID: identity.clusterID, memberID: identity.memberID, minimumLeaseTTL: minimum,
-            maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners,
-            checksAllOfTxn: false)
+            maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners)
         let store: Store
         do throws(StoreError) { store = try Store(backend: backend, options: options, uptime: uptime) } catch {
             throw MemberError(.corrupt, error.message)

@@ -35,9 +35,11 @@ struct Reads {
     /// Within which a question is asked again: it, or its answer, may have been lost.
     private static var patience: Duration { .milliseconds(500) }
 
-    /// - Parameter start: Beyond the rounds of all earlier runs.
-    init(start: UInt64) {
-        self.round = start
+    /// - Parameters:
+    ///   - memberID: Keeps the contexts of members apart: an etcd leader tracks reads by their context alone.
+    ///   - start: Beyond the rounds of all earlier runs.
+    init(memberID: UInt64, start: UInt64) {
+        self.round = memberID << 48 | start & 0xFFFF_FFFF_FFFF
     }
 
     mutating func add(_ read: Read, until deadline: Duration) {
@@ -51,7 +53,7 @@ struct Reads {
         } else {
             guard !self.waiting.isEmpty || !self.asked.isEmpty else { return nil }
         }
-        self.round += 1
+        self.round &+= 1
         self.asked.append(Round(number: self.round, reads: self.waiting))
         self.waiting = []
         self.askedAt = now

@@ -51,7 +51,8 @@ public enum PeerAnswer: Sendable, Hashable {
     /// The body is a ``SnapshotBody``. 204 once it is processed.
     case receiveSnapshot
     case probing, members, version
-    case promote(UInt64)
+    /// With the token of the client that asked the follower.
+    case promote(UInt64, token: String? = nil)
     case leases, leasesInternal
     case downgradeEnabled, hashKV
     case refuse(PeerRefusal)
@@ -183,7 +184,7 @@ public struct PeerEndpoint: Sendable, Hashable {
             guard id.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let number = UInt64(id) else {
                 throw PeerRefusal(404, "member \(id) not found in cluster")
             }
-            return .promote(number)
+            return .promote(number, token: request.headers.first { $0.name.lowercased() == "authorization" }?.value)
         default:
             throw .notFound
         }

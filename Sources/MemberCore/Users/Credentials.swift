@@ -4,13 +4,13 @@ package import Store
 
 /// Who asks, as the connection says it. Nil where it says nothing.
 package final class Credentials: Sendable {
-    /// What ``AuthenticateResponse`` gave the client.
+    /// What ``AuthenticateResponse`` gave the client, without the scheme `Bearer`.
     package let token: String?
     /// Of the client's certificate. It counts only where clients must show one.
     package let commonName: String?
 
     package init(token: String?, commonName: String?) {
-        self.token = token
+        self.token = token.map { String($0.trimmingPrefix("Bearer ")) }
         self.commonName = commonName
     }
 

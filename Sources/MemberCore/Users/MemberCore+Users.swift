@@ -40,28 +40,30 @@ extension MemberCore {
 
     /// Why somebody may not do what root alone may; nil: they may. For what the core's owner does without it, as sending the
     /// database.
-    package mutating func refusal(ofRootWork who: Credentials?) -> StoreError? {
-        let refusal = self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeRootWork(by: asker) }
-        return self.configuration.level < .v36 ? refusal?.ofMaintenance : refusal
-    }
+    package mutating func refusal(ofRootWork who: Credentials?) -> StoreError? { self.refusal(.rootForMaintenance, who) }
 
-    /// Why somebody may not make a call that is root's alone, or that since 3.6 only users make; nil: they may.
-    mutating func refusal(of request: ClientRequest, _ who: Credentials?) -> StoreError? {
-        let isNewer = self.configuration.level >= .v36
-        if isNewer, request.isOfUsers {
-            return self.refusal(who) { (_, asker) throws(StoreError) in if asker.username.isEmpty { throw .userEmpty } }
+    /// Why a caller may not make a call at all; nil if it may. Permissions for keys are checked later.
+    mutating func refusal(of request: ClientRequest, _ who: Credentials?) -> StoreError? { self.refusal(request.access, who) }
+
+    private mutating func refusal(_ access: ClientRequest.Access, _ who: Credentials?) -> StoreError? {
+        switch access {
+        case .checkedByStore: return nil
+        case .user: return self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeUser(asker) }
+        case .root: return self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeRootWork(by: asker) }
+        case .rootForMaintenance:
+            let refusal = self.refusal(.root, who)
+            return self.configuration.level < .v36 ? refusal?.ofMaintenance : refusal
         }
-        guard request.isRootWork || isNewer && request.isCompaction else { return nil }
-        let refusal = self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeRootWork(by: asker) }
-        return request.isMembership || isNewer ? refusal : refusal?.ofMaintenance
     }
 
-    /// Why somebody may not hear the keys of a lease, which another member may have told; nil: they may.
+    /// Why a caller may not renew a lease; nil if it may.
+    mutating func refusal(ofRenewing lease: Int64, _ who: Credentials?) -> StoreError? {
+        self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeRenewal(ofLease: lease, by: asker) }
+    }
+
+    /// Why a caller may not see the keys of a lease, which the leader may have sent; nil if it may.
     package mutating func refusal(ofTelling keys: [[UInt8]], to who: Credentials?) -> StoreError? {
-        self.refusal(who) { (store, asker) throws(StoreError) in
-            guard asker.authRevision != 0 else { throw .userEmpty }
-            for key in keys { try store.authorize(.range(RangeRequest(key: key)), by: asker) }
-        }
+        self.refusal(who) { (store, asker) throws(StoreError) in try store.authorizeReading(leaseKeys: { keys }, by: asker) }
     }
 
     /// Why somebody may not have a request answered from the store; nil: they may.
@@ -73,8 +75,12 @@ extension MemberCore {
             self.refusal(who) { (store, asker) throws(StoreError) in try store.authorize(.txn(txn), by: asker) }
         case .leaseTimeToLive(let ask) where ask.keys:
             self.refusal(ofTelling: self.store.leaseTimeToLive(ask, uptime: self.leaseTime).keys, to: who)
+        case .leaseLeases:
+            self.refusal(who) { (store, asker) throws(StoreError) in
+                try store.authorizeReading(leaseKeys: { store.leasedKeys }, by: asker)
+            }
         // These return no keys. There is no default, so that a new call must be listed.
-        case .leaseTimeToLive, .leaseLeases, .memberList, .alarm, .status, .hash, .hashKV: nil
+        case .leaseTimeToLive, .memberList, .alarm, .status, .hash, .hashKV: nil
         // These are not answered from the store.
         case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
             .defragment, .moveLeader, .downgrade, .auth:
@@ -97,21 +103,23 @@ extension MemberCore {
 
     // MARK: Transactions
 
-    /// Proposes a transaction. Members apply it as etcd's older releases do, or they would not hold the same: those look at no
-    /// permissions for transactions within it, for the lease that a put names, and for the former value that it asks for. So
-    /// these are looked at here.
+    /// Proposes a transaction, unless releases would disagree on it: see ``Store/checkBeforeProposal(_:by:)``. One that may be
+    /// rejected waits for a linearizable read first, so that a lagging member does not reject it by outdated state.
     mutating func propose(_ caller: Caller, _ txn: TxnRequest, by who: Credentials?) {
-        guard self.store.isAuthEnabled, txn.exceedsEntryChecks else { return self.propose(caller, .txn(txn), by: who) }
-        // An entry that was checked against old permissions is refused, if it is asked for any.
-        if !txn.hasInner, self.refusal(ofReading: .txn(txn), who) == nil {
+        let isRestricted = self.store.isAuthEnabled || !self.store.alarms.isEmpty
+        guard txn.readsAtRevision || isRestricted && (txn.hasInner || self.refusal(ofReading: .txn(txn), who) != nil) else {
             return self.propose(caller, .txn(txn), by: who)
         }
+        if let error = self.invalid(.txn(txn)) { return self.effects.answers.append((caller, .failure(error))) }
         self.reads.add(.permission(caller, txn, who), until: self.uptime + self.requestTimeout)
     }
 
-    /// Goes on, now that this member has all permissions that anybody was told of.
+    /// Continues once this member has applied every change that any client has seen.
     mutating func proposeIfPermitted(_ caller: Caller, _ txn: TxnRequest, by who: Credentials?) {
-        if let error = self.refusal(ofReading: .txn(txn), who) {
+        do throws(StoreError) {
+            let asker = try self.asker(who)
+            try self.store.checkBeforeProposal(txn, by: asker)
+        } catch {
             return self.effects.answers.append((caller, .failure(error)))
         }
         self.propose(caller, .txn(txn), by: who)
@@ -121,50 +129,39 @@ extension MemberCore {
 
 extension TxnRequest {
     var hasInner: Bool {
-        (self.success + self.failure).contains { if case .txn = $0 { true } else { false } }
+        self.success.contains { if case .txn = $0 { true } else { false } }
+            || self.failure.contains { if case .txn = $0 { true } else { false } }
     }
 
-    /// Whether it does what ``Store/Options/checksAllOfTxn`` tells of.
-    fileprivate var exceedsEntryChecks: Bool {
-        (self.success + self.failure).contains { operation in
-            switch operation {
-            case .put(let put): put.lease != 0 || put.prevKv
-            case .txn: true
-            case .range, .deleteRange: false
-            }
+    /// Whether one of its own ranges names a revision.
+    fileprivate var readsAtRevision: Bool {
+        func reads(_ operation: RequestOp) -> Bool {
+            if case .range(let range) = operation { range.revision != 0 } else { false }
         }
+        return self.success.contains(where: reads) || self.failure.contains(where: reads)
     }
 }
 
 extension ClientRequest {
-    /// Whether root alone may ask for it.
-    fileprivate var isMembership: Bool {
-        switch self {
-        case .memberAdd, .memberRemove, .memberUpdate, .memberPromote: true
-        default: false
-        }
+    /// Who may make a call while authentication is enabled.
+    fileprivate enum Access {
+        /// The store decides by the caller's roles, and rejects anonymous callers. Logging in is open to everybody.
+        case checkedByStore
+        /// Any authenticated user.
+        case user
+        case root
+        /// Root. etcd 3.5 rejects others with the gRPC code `Unknown`.
+        case rootForMaintenance
     }
 
-    /// Root alone may ask for it since 3.6: it takes history from everybody.
-    fileprivate var isCompaction: Bool { if case .compact = self { true } else { false } }
-
-    /// Whether since 3.6 any user may ask for it, and nobody else.
-    fileprivate var isOfUsers: Bool {
+    /// As in etcd 3.5.33, 3.6.14 and 3.7.1. There is no default, so that a new call must be listed.
+    fileprivate var access: Access {
         switch self {
-        case .status, .memberList, .leaseGrant, .leaseRevoke, .leaseTimeToLive: true
-        case .alarm(let alarm): alarm.action == .get
-        default: false
-        }
-    }
-
-    var isRootWork: Bool {
-        switch self {
-        case .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .defragment, .hash, .hashKV, .moveLeader, .downgrade:
-            true
-        case .alarm(let alarm): alarm.action != .get
-        case .range, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .memberList,
-            .status, .auth:
-            false
+        case .range, .put, .deleteRange, .txn, .auth: .checkedByStore
+        case .status, .memberList, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases: .user
+        case .alarm(let alarm): alarm.action == .get ? .user : .root
+        case .compact, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .moveLeader, .downgrade: .root
+        case .defragment, .hash, .hashKV: .rootForMaintenance
         }
     }
 }

@@ -48,7 +48,7 @@ extension MemberCore {
     private func entryBefore(_ event: Event) -> UInt64? {
         let who: Credentials?
         switch event {
-        case .call(_, _, let caller): who = caller
+        case .call(_, _, let caller), .keepAlive(_, _, let caller): who = caller
         case .watch(let stream, _):
             if let index = self.tardy.index(of: stream) { return index }
             who = self.watches.credentials(of: stream)

@@ -176,8 +176,13 @@ package struct WatchStreams {
         return messages
     }
 
-    /// Tells watches that asked for it, and heard nothing for a while, how far they are.
+    /// Responds to the progress requests that had to wait, and sends the periodic progress notifications.
     mutating func tick(_ store: borrowing Store, uptime: Duration) -> [Message] {
+        self.respondToProgressRequests(store) + self.notifyProgress(store, uptime: uptime)
+    }
+
+    /// Tells watches that asked for it, and heard nothing for a while, how far they are.
+    private mutating func notifyProgress(_ store: borrowing Store, uptime: Duration) -> [Message] {
         guard let due = self.nextProgress else {
             self.nextProgress = uptime + self.progressInterval
             return []

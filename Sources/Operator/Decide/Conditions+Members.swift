@@ -109,6 +109,7 @@ extension Conditions {
         guard self.view.membershipKnown else {
             return self.make("AllMembersUpdated", .unknown, "NoAnswer", "No leader could be asked for the members.")
         }
+        if outdated.isEmpty, let condition = self.membersThatAreNotRestarted() { return condition }
         if outdated.isEmpty {
             return self.make(
                 "AllMembersUpdated", .true, "AllMembersUpdated",
@@ -123,6 +124,18 @@ extension Conditions {
         let names = outdated.map(\.name).joined(separator: ", ")
         return self.make(
             "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
+    }
+
+    /// `AllMembersUpdated` for members that differ from the spec, and that a rolling restart does not change.
+    private func membersThatAreNotRestarted() -> Condition? {
+        func condition(_ members: [MemberView], _ reason: String, _ message: String) -> Condition? {
+            let names = members.map(\.name).joined(separator: ", ")
+            return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
+        }
+        let asFound = self.view.listed.filter { self.draft.differsFromSpecEngine($0) }
+        return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still of the adopted cluster.")
+            ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.draft.name)")
+            ?? condition(self.draft.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
     }
 }
 

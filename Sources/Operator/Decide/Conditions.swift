@@ -48,6 +48,10 @@ struct Conditions {
             if alarms.contains(where: { $0.alarm == .noSpace }) {
                 return self.make("Available", .false, "NoSpace", "A database is full: writes are refused.")
             }
+            if self.draft.awaitsAuthentication {
+                return self.make(
+                    "Available", .false, "AuthenticationPending", "spec.auth is given, and authentication is not enabled yet.")
+            }
             return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
         if let notice = self.draft.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }

@@ -82,6 +82,7 @@ extension Draft {
         if status.clusterID == nil { return isLost ? .quorumLost : .creating }
         if !self.view.isServing { return isLost ? .quorumLost : .degraded }
         if self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) ?? false { return .noSpace }
+        if self.awaitsAuthentication { return self.cluster.status.phase == .creating ? .creating : .degraded }
         switch self.operation?.type {
         case .scaleUp, .scaleDown, .replace: return .scaling
         default: break

@@ -29,12 +29,21 @@ public struct ClusterPlans: Sendable {
     ///   - cluster: As it is stored, or as it would be.
     ///   - proposed: Another spec to plan for: what a file says of the cluster is not asked about then.
     public func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec? = nil) async throws -> Plan {
+        let dropsAuth = cluster.spec.auth != nil && proposed.map { $0.auth == nil } == true
         var cluster = cluster
         if let proposed {
             cluster.spec = proposed
             cluster.metadata.annotations[SpecFileNote.annotation] = nil
         }
-        return Planner.plan(try await self.input(for: cluster))
+        var input = try await self.input(for: cluster)
+        if Draft(input).changesEngine { input.observed.engineRefusal = await self.eyes.engineRefusal(of: cluster) }
+        var plan = Planner.plan(input)
+        if dropsAuth {
+            plan.summary +=
+                " Without spec.auth, authentication stays enabled and the controller keeps its access as root; to turn it off, "
+                + "run `etcdctl auth disable` afterwards."
+        }
+        return plan
     }
 
     /// What `decide` would be given now.

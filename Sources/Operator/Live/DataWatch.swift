@@ -180,10 +180,12 @@ extension LiveHands {
     public func comparingData() -> LiveHands {
         var hands = self
         hands.dataWatch = DataWatch(self.clock)
+        hands.migrationWatch = MigrationWatch(self.clock)
         return hands
     }
 
-    func comparison(of cluster: ClusterPlace, _ observed: ObservedCluster) -> DataComparison? {
+    /// Adds the results of the last comparisons, and begins those that are due.
+    func compareData(of cluster: ClusterPlace, _ observed: inout ObservedCluster) {
         let questions = DataWatch.Questions(
             hash: { voter, revision in
                 let connection = self.connect([voter.endpoint], timeout: DataWatch.patience)
@@ -195,6 +197,7 @@ extension LiveHands {
                     key: [0], rangeEnd: [0], limit: 1, revision: revision, serializable: true, keysOnly: true)
                 return (try? await connection.range(request)).map { !$0.kvs.isEmpty }
             })
-        return self.dataWatch?.look(at: cluster, observed, questions)
+        observed.comparison = self.dataWatch?.look(at: cluster, observed, questions)
+        observed.migration = self.migrationWatch?.result(for: cluster.uid, observed, questions)
     }
 }

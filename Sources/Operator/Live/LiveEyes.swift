@@ -63,6 +63,15 @@ public struct LiveEyes: Eyes {
         (try? await self.runtime.unusedMarks(of: Places(cluster).cluster)) ?? []
     }
 
+    public func engineRefusal(of cluster: EtcdCluster) async -> String? {
+        do throws(RuntimeError) {
+            try await self.runtime.checkEngine(of: Places(cluster).cluster)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+
     /// Adds members that still serve clients though somebody deleted their directories. Without a place they would pass for
     /// members that are gone.
     func addDisplaced(
@@ -134,7 +143,7 @@ extension LiveHands {
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)
         }
-        observed.comparison = self.comparison(of: Places(cluster).cluster, observed)
+        self.compareData(of: place, &observed)
         return observed
     }
 

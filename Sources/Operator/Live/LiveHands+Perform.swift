@@ -89,6 +89,7 @@ extension LiveHands {
             // An unwritable store does not block a deletion: its snapshots can still be restored by name.
             await self.release(places)
             self.dataWatch?.forget(places.cluster)
+            self.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
             .enableDowngrade, .cancelDowngrade:
             try await self.call(action)
@@ -217,6 +218,7 @@ extension LiveHands {
         do {
             var labels = labels
             labels.clusterID = String(status.header.clusterID, radix: 16)
+            labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
             let count = ByteCount()
             try await connection.snapshot { chunk in

@@ -9,7 +9,11 @@ extension LiveEyes {
     /// - Parameter adopted: Root of the cluster that they join, if it has one: they have its users from then on.
     func observeRoot(of cluster: EtcdCluster, _ adopted: UserLogin?, _ observed: inout ObservedCluster) async {
         let urls = observed.processes.map(\.place.clientURL)
-        guard cluster.spec.auth != nil else { return self.credentials.logIn(as: adopted, at: urls) }
+        guard cluster.spec.auth != nil else {
+            let login = if let adopted { adopted } else { await self.formerRoot(of: cluster, observed) }
+            return self.credentials.logIn(as: login, at: urls)
+        }
+        self.credentials.setLacksFormerRoot(false, cluster.metadata.uid)
         var root = RootObservation()
         defer { observed.root = root }
         let passwords: RootPasswords
@@ -43,6 +47,21 @@ extension LiveEyes {
         }
         root.login = .refused
         self.credentials.logIn(as: wanted, at: urls)
+    }
+
+    /// Root with the password that `spec.auth` named last. Authentication stays enabled when that field is removed, and without
+    /// TLS the controller has no other way in.
+    private func formerRoot(of cluster: EtcdCluster, _ observed: ObservedCluster) async -> UserLogin? {
+        guard cluster.spec.tls == nil, !self.credentials.lacksFormerRoot(cluster.metadata.uid),
+            let kept = try? await self.authorities.rootPasswords(of: cluster).kept
+        else { return nil }
+        let running = observed.processes.filter { $0.pid != nil }.map(\.place.clientURL)
+        for login in kept.map({ UserLogin(root: $0, of: cluster) }) {
+            if running.isEmpty { return login }
+            if await self.isLetIn(login, at: running) != false { return login }
+        }
+        self.credentials.setLacksFormerRoot(true, cluster.metadata.uid)
+        return nil
     }
 
     /// - Returns: Nil where nobody says.

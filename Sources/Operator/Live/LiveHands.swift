@@ -16,6 +16,7 @@ public struct LiveHands: Hands {
     let archives: LogArchives
     /// Nil where members' data is not compared.
     var dataWatch: DataWatch?
+    var migrationWatch: MigrationWatch?
     let sentRecords = SentRecords()
     let clientLooks = ClientLooks()
     let figures: FigureWatch

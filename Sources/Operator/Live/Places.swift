@@ -45,6 +45,7 @@ public struct Places: Sendable, Hashable {
         self.cluster.clusterID = cluster.status.clusterID
         self.cluster.token = cluster.status.token
         self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
+        self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
         let store = spec.backup?.store

@@ -24,6 +24,7 @@ struct RestoreBuilder {
     func build(_ question: TargetQuestion) throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
         var sources = try self.sources(of: question)
         sources.request.allowsDamagedLog = question.allowsDamagedLog
+        sources.request.sourceReleases = question.releases
         let (database, report) = try self.materialize(sources.request)
         let meaning = report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last that is known to be in time"
         var resolved = ResolvedTarget(

@@ -211,7 +211,7 @@ extension ModelCluster {
 
     /// The release of an engine that the model has.
     private static func release(of engine: EngineChoice) -> String {
-        if engine.type == .native { return engine.level < .withStorageVersion ? "3.5.21" : "3.6.14" }
+        if engine.type == .native { return ["3.6": "3.6.14", "3.7": "3.7.1"]["\(engine.level)"] ?? "3.5.33" }
         return engine.version.split(separator: ".").count > 2 ? engine.version : "\(engine.version).1"
     }
 

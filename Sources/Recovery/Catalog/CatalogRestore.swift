@@ -145,6 +145,9 @@ struct CatalogRestore {
             request.allowsDamagedLog || self.source.skipsDamagedSnapshots && path.gap?.cause == .damagedSnapshot
         if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
         request.chosen = chosen
+        if let release = path.snapshot?.labels.etcdVersion, !request.overridesRecordedRelease {
+            request.sourceReleases.append(release)
+        }
         // The new cluster continues above every revision of every timeline, also if an old one is restored.
         request.lastSeen = ([request.lastSeen] + catalog.timelines.map(\.highestRevision)).max() ?? 0
         return request

@@ -26,7 +26,10 @@ struct Materialize {
         if let log = self.plan.log, let last = self.plan.entries?.upperBound, last > index, self.isReplay {
             var stream = EntryStream(self.evidence, log.parts, after: index, disk: self.disk)
             let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-            let replayer = try StoreReplay(path, disk: self.disk, staleRevokes: staleRevokes, keepsHistory: self.keepsHistory)
+            let disputed = DisputedTransactions(
+                self.evidence, log.parts, releases: self.plan.request.sourceReleases, disk: self.disk)
+            let replayer = try StoreReplay(
+                path, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, keepsHistory: self.keepsHistory)
             _ = try Replay(replayer: replayer, goal: self.plan.goal, last: last, progress: self.progress).run(&stream)
             revision = replayer.revision
         }

@@ -16,6 +16,11 @@ public struct RestoreRequest: Sendable, Hashable {
     public var cluster: NewCluster
     /// The release of etcd that is to start on the directory. Nil leaves the versions of the sources, which older ones refuse.
     public var release: DataVersion?
+    /// The releases, such as `3.5.30`, that the members ran which wrote the WAL. Empty if they are not known. They decide on
+    /// transactions that releases disagree about.
+    public var sourceReleases: [String] = []
+    /// Whether ``sourceReleases`` counts alone. Otherwise the release in the snapshot's manifest is added.
+    public var overridesRecordedRelease = false
     public var bump: RevisionBump.Wish
     /// The highest revision that is known from elsewhere than the sources; 0 if none is.
     public var lastSeen: Int64 = 0

@@ -156,7 +156,8 @@ struct RestoreWork {
         }
         var stream = EntryStream(self.evidence, log.parts, after: self.report.index, disk: self.disk)
         let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-        let replayer = try StoreReplay(self.writer.database, disk: self.disk, staleRevokes: staleRevokes)
+        let disputed = DisputedTransactions(self.evidence, log.parts, releases: self.request.sourceReleases, disk: self.disk)
+        let replayer = try StoreReplay(self.writer.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed)
         let replay = Replay(replayer: replayer, goal: self.plan.goal, last: entries.upperBound, progress: self.progress)
         let outcome = try replay.run(&stream)
         if case .revision(let revision) = self.plan.goal, !outcome.isStopped {
@@ -165,7 +166,7 @@ struct RestoreWork {
             if replayer.revision < revision { return try self.rewindInstead(revision) }
         }
         self.lastWrite = max(self.lastWrite, outcome.lastWrite)
-        self.report.notes += staleRevokes.notes
+        self.report.notes += staleRevokes.notes + disputed.notes
         self.describe(stream, outcome, entries.upperBound, commit: log.commit)
         try self.describeTime(log, outcome.requestID, last: entries.upperBound)
         return nil

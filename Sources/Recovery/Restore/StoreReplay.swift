@@ -8,20 +8,24 @@ final class StoreReplay: Replayer {
     private let path: String
     private let backend: BoltBackend
     private let staleRevokes: StaleRevokes
+    private let disputed: DisputedTransactions
     private let keepsHistory: Bool
     private var store: Store
 
     /// - Parameters:
     ///   - path: The database; made where it is not there.
     ///   - keepsHistory: Whether to leave out compactions, to look at what they would remove.
-    init(_ path: String, disk: any Disk, staleRevokes: StaleRevokes, keepsHistory: Bool = false) throws(RecoveryError) {
+    init(
+        _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, keepsHistory: Bool = false
+    ) throws(RecoveryError) {
         self.path = path
         self.staleRevokes = staleRevokes
+        self.disputed = disputed
         self.keepsHistory = keepsHistory
         let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk) }
         do throws(StoreError) {
             self.backend = try BoltBackend(database)
-            // Members accepted these entries, whatever their limits were, and asked for fewer permissions.
+            // Members accepted these entries, whatever their limits were. `disputed` applies the newer rules.
             self.store = try Store(backend: self.backend, options: .init(maximumTxnOps: .max, checksAllOfTxn: false))
         } catch {
             throw RecoveryError(.damaged, path, error.message)
@@ -37,6 +41,9 @@ final class StoreReplay: Replayer {
             self.store.isRefusedByOlderReleases(request),
             try self.staleRevokes.isRefused(revoke.id, at: entry.index)
         {
+            content = .nothing
+        }
+        if case .request(let request)? = content, try self.disputed.isRejected(request, at: entry.index, by: self.store) {
             content = .nothing
         }
         let result = content.map { self.store.apply(entry, $0, uptime: .zero) } ?? self.store.apply(entry, uptime: .zero)

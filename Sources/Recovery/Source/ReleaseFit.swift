@@ -14,11 +14,15 @@ public struct ReleaseFit: Sendable, Hashable {
     /// The last entry after the log's last snapshot that is a request of the older store; nil where there is none. Releases up
     /// to 3.5 publish members and versions by them, and 3.7 stops at one (`Apply` in its `server/etcdserver/apply/apply.go`).
     public var olderRequest: UInt64?
+    var v2 = V2Content()
 
     /// The first release that starts on it.
     public var oldest: DataVersion { [self.clusterVersion, self.storageVersion].compactMap(\.self).max() ?? DataVersion(3, 4) }
     /// The last one that does; nil where none is known that does not.
-    public var newest: DataVersion? { self.olderRequest == nil ? nil : .first36 }
+    public var newest: DataVersion? {
+        if !self.v2.isEmpty { return DataVersion(3, 5) }
+        return self.olderRequest == nil ? nil : .first36
+    }
 
     /// Why a release does not start on the data, and what helps; nil where it does.
     public func refusal(of release: DataVersion) -> String? {
@@ -26,6 +30,11 @@ public struct ReleaseFit: Sendable, Hashable {
             return "the data is of etcd \(self.oldest), and \(release) does not start on it: let the cluster go back first "
                 + "(`etcdctl downgrade enable \(release)`), until each member's storage is of \(release); or restore a "
                 + "snapshot for \(release)"
+        }
+        if release >= .first36, !self.v2.isEmpty {
+            return self.v2.refusal
+                ?? "the data has remains of the v2 API, at which etcd \(release) stops: start the member once more with etcd 3.5 "
+                + "and --snapshot-count=1, and write a key"
         }
         if let olderRequest, let newest, release > newest {
             return
@@ -36,11 +45,13 @@ public struct ReleaseFit: Sendable, Hashable {
     }
 
     /// Reads a few rows of the database, and the log.
-    /// - Parameter path: A data directory whose member does not run.
-    public static func read(_ path: String, disk: any Disk) throws(RecoveryError) -> ReleaseFit {
+    /// - Parameters:
+    ///   - path: A data directory.
+    ///   - readsDatabase: False while the member runs. The versions are nil then.
+    public static func read(_ path: String, disk: any Disk, readsDatabase: Bool = true) throws(RecoveryError) -> ReleaseFit {
         let source = try RecoverySource.open(path, disk: disk)
         var fit = ReleaseFit()
-        if let file = source.database {
+        if readsDatabase, let file = source.database {
             let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
             defer { try? opened.close() }
             (fit.clusterVersion, fit.storageVersion) = try inDatabase { () throws(BoltError) in
@@ -59,6 +70,8 @@ public struct ReleaseFit: Sendable, Hashable {
                     members.add(entry, isAboutMembers: (try? EntryContent(entry))?.isAboutMembers ?? false)
                 })
             fit.olderRequest = members.olderRequest(in: facts)
+            let snaps = try source.snap.map { (snap) throws(RecoveryError) in try SnapWalk.run(snap, disk: disk).snaps }
+            fit.v2 = members.v2Content(in: facts, snaps ?? [])
         }
         return fit
     }
@@ -66,7 +79,8 @@ public struct ReleaseFit: Sendable, Hashable {
     init() {}
 
     /// Of facts that were gathered already.
-    init(_ database: DatabaseFacts, _ log: LogFacts, _ members: LoggedMembers) {
+    init(_ database: DatabaseFacts, _ log: LogFacts, _ members: LoggedMembers, _ snaps: [SnapFacts]) {
+        self.v2 = members.v2Content(in: log, snaps)
         self.clusterVersion = database.clusterVersion.flatMap { DataVersion($0) }
         self.storageVersion = database.storageVersion.flatMap { DataVersion($0) }
         self.olderRequest = members.olderRequest(in: log)
@@ -74,6 +88,10 @@ public struct ReleaseFit: Sendable, Hashable {
 }
 
 extension LoggedMembers {
+    fileprivate func v2Content(in log: LogFacts, _ snaps: [SnapFacts]) -> V2Content {
+        let start = log.snapshots.last { $0.index <= log.state.commit }?.index ?? 0
+        return V2Content(snaps.last { $0.index == start }, self.entries, after: start)
+    }
     /// The last request of the older store after the snapshot that a member begins from.
     fileprivate func olderRequest(in log: LogFacts) -> UInt64? {
         let start = log.snapshots.last { $0.index <= log.state.commit }?.index ?? 0

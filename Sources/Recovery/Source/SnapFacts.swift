@@ -13,6 +13,9 @@ public struct SnapFacts: Sendable, Hashable {
     public var members: [UInt64] { self.tree?.members.map(\.id) ?? [] }
     /// The older store's members; nil where the file has none, or cannot be read.
     var tree: V2Membership?
+    /// What clients of the v2 API have in the older store.
+    var v2Keys: [String] = []
+    var hasV2Directories = false
 
     init(path: String, index: UInt64, term: UInt64) {
         self.path = path
@@ -34,6 +37,10 @@ enum SnapWalk {
                     let snapshot = try files.load(name)
                     facts.confState = snapshot.metadata.confState
                     facts.tree = try Self.tree(snapshot.data, of: facts.path)
+                    if let paths = try? V2Membership.clientPaths(json: snapshot.data) {
+                        facts.v2Keys = paths.keys
+                        facts.hasV2Directories = !paths.directories.isEmpty
+                    }
                     if let what = Self.contradiction(facts) { findings.append(Finding(facts.path, at: 0, what)) }
                 } catch {
                     guard error.code != .disk else { throw error }

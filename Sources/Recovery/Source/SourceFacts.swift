@@ -48,7 +48,7 @@ public struct SourceFacts: Sendable, Hashable {
             facts.snaps = walked.snaps
             facts.findings += walked.findings
         }
-        if let database = facts.database, let log = facts.log { facts.fit = ReleaseFit(database, log, members) }
+        if let database = facts.database, let log = facts.log { facts.fit = ReleaseFit(database, log, members, facts.snaps) }
         let (snaps, log, index) = (facts.snaps, facts.log, facts.database?.consistentIndex ?? 0)
         facts.database?.correctMembers { members.members(at: index, snaps, log, rows: $0) }
         for place in facts.received.indices { facts.received[place].correctMembers { _ in nil } }

@@ -88,7 +88,7 @@ extension PutRequest {
 }
 
 /// The revisions of a database in order, each with all its rows as a watch would tell them.
-private struct LoggedRevisions {
+struct LoggedRevisions {
     struct Made {
         var revision: Int64
         var events: [WatchEvent]

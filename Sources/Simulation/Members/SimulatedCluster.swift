@@ -269,7 +269,7 @@ struct SimulatedCluster {
         switch forward {
         case .keepAlive: return
         case .timeToLive(let caller, let ask, _): (call, request) = (caller, .leaseTimeToLive(ask))
-        case .promote(let caller, let id): (call, request) = (caller, .memberPromote(MemberPromoteRequest(id: id)))
+        case .promote(let caller, let id, _): (call, request) = (caller, .memberPromote(MemberPromoteRequest(id: id)))
         }
         guard let leader = member.withCore({ $0.leader }), let place = self.place(of: leader) else { return }
         self.tell(place, .call(call, request))

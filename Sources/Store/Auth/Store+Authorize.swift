@@ -1,15 +1,46 @@
 public import EtcdWire
 
 extension Store {
-    /// Whether somebody may do what is no entry yet, or will be none, by users and roles as they are now. Of a transaction
-    /// all is looked at, whatever ``Options/checksAllOfTxn`` says of entries.
+    /// Checks a request that is not an entry yet, or will not be one, against the current users, roles and ``TxnRules``.
     public func authorize(_ operation: InternalRaftRequest.Operation, by asker: RequestHeader) throws(StoreError) {
-        try self.authorize(operation, asker, checksAllOfTxn: true)
+        try self.authorize(operation, asker, .current)
     }
 
     /// Whether somebody may do what root alone may.
     public func authorizeRootWork(by asker: RequestHeader) throws(StoreError) {
         if self.auth.isEnabled { try self.permitAdministration(asker) }
+    }
+
+    /// Checks that the caller is authenticated.
+    public func authorizeUser(_ asker: RequestHeader) throws(StoreError) {
+        if self.auth.isEnabled, asker.username.isEmpty { throw .userEmpty }
+    }
+
+    /// Checks that the caller may renew a lease, which takes write permission for all its keys.
+    public func authorizeRenewal(ofLease id: Int64, by asker: RequestHeader) throws(StoreError) {
+        try self.authorizeUser(asker)
+        if self.auth.isEnabled { try self.permitPuts(onLease: id, asker) }
+    }
+
+    /// Checks that the caller may read the keys of one or more leases.
+    /// - Parameter keys: Not evaluated for root.
+    public func authorizeReading(leaseKeys keys: () -> [[UInt8]], by asker: RequestHeader) throws(StoreError) {
+        try self.authorizeUser(asker)
+        guard self.auth.isEnabled, self.auth.user(asker.username)?.isRoot != true else { return }
+        for key in keys() { try self.permit(.read, key, [], asker) }
+    }
+
+    /// The keys that are attached to any lease.
+    public var leasedKeys: [[UInt8]] {
+        var keys: [[UInt8]] = []
+        self.leases.forEach { _, lease in
+            lease.keys.forEach { key, _ in
+                keys.append(key.bytes)
+                return true
+            }
+            return true
+        }
+        return keys
     }
 
     /// What stands in the header of an entry that a member proposes of its own accord.
@@ -28,7 +59,7 @@ extension Store {
     /// Whether the user who proposed a request may make it: etcd checks that when it applies the entry, against users and
     /// roles as they are then.
     func authorize(
-        _ operation: InternalRaftRequest.Operation, _ header: RequestHeader?, checksAllOfTxn: Bool
+        _ operation: InternalRaftRequest.Operation, _ header: RequestHeader?, _ rules: TxnRules
     ) throws(StoreError) {
         guard self.auth.isEnabled else { return }
         let proposer = header ?? RequestHeader()
@@ -40,7 +71,7 @@ extension Store {
         case .deleteRange(let request):
             try self.authorize(request, proposer)
         case .txn(let request):
-            try self.authorize(request, proposer, checksAllOfTxn)
+            try self.authorize(request, proposer, rules)
         case .leaseRevoke(let request):
             try self.permitPuts(onLease: request.id, proposer)
         case .authUserGet(let request):
@@ -79,20 +110,20 @@ extension Store {
     }
 
     private func authorize(
-        _ request: TxnRequest, _ proposer: RequestHeader, _ checksAllOfTxn: Bool
+        _ request: TxnRequest, _ proposer: RequestHeader, _ rules: TxnRules
     ) throws(StoreError) {
         for compare in request.compare { try self.permit(.read, compare.key, compare.rangeEnd, proposer) }
         for operation in request.success + request.failure {
             switch operation {
             case .range(let request): try self.permit(.read, request.key, request.rangeEnd, proposer)
             case .put(let request):
-                if checksAllOfTxn {
+                if rules.contains(.putOptionPermissions) {
                     try self.authorize(request, proposer)
                 } else {
                     try self.permit(.write, request.key, [], proposer)
                 }
             case .deleteRange(let request): try self.authorize(request, proposer)
-            case .txn(let request): if checksAllOfTxn { try self.authorize(request, proposer, true) }
+            case .txn(let request): if rules.contains(.nestedPermissions) { try self.authorize(request, proposer, rules) }
             }
         }
     }

@@ -44,6 +44,27 @@ public struct V2Membership: Sendable, Hashable {
         self.removed.sort()
     }
 
+    /// The paths of all keys and directories that clients of the v2 API created, which etcd 3.6 refuses to start with.
+    public static func clientPaths(json: [UInt8]) throws(StoreError) -> (keys: [String], directories: [String]) {
+        guard let root = JSONObject(try JSONObject(json, "the v2 store")["Root"]) else { return ([], []) }
+        var (keys, directories) = ([String](), [String]())
+        var pending = Self.children("1", of: root).map(\.1)
+        // v2 users and roles. Their two directories and the switch beside them stay for ever, and do no harm.
+        if let auth = Self.child("2", of: root) {
+            pending += ["users", "roles"].flatMap { Self.children($0, of: auth) }.map(\.1)
+        }
+        while let node = pending.popLast() {
+            guard let path = node.string("Path") else { continue }
+            guard let children = JSONObject(node["Children"]) else {
+                keys.append(path)
+                continue
+            }
+            directories.append(path)
+            pending += children.entries.compactMap { JSONObject($0.value) }
+        }
+        return (keys, directories)
+    }
+
     private static func child(_ name: String, of node: JSONObject) -> JSONObject? {
         JSONObject(JSONObject(node["Children"])?[name])
     }

@@ -17,7 +17,7 @@ struct AdoptionFinding: Sendable, Hashable {
     static func all(of old: OldCluster, for wish: AdoptionWish) -> [Self] {
         let found =
             Self.health(old) + Self.releases(old) + Self.security(old, wish) + Self.places(old, wish) + Self.hands(old, wish)
-            + Self.clients(old, wish)
+            + Self.settings(old, wish) + Self.clients(old, wish)
         return found.filter(\.isObstacle) + found.filter { !$0.isObstacle }
     }
 
@@ -162,6 +162,25 @@ struct AdoptionFinding: Sendable, Hashable {
                 "\(member.name) has the peer URL \(member.entry.peerURLs[0]), which other machines cannot reach.",
                 "etcdctl member update \(String(member.entry.id, radix: 16)) --peer-urls=http://ADDRESS:PORT")
         }
+    }
+
+    private static func settings(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+        var found: [Self] = []
+        let dropped = AdoptedSettings(old).dropped.map { "--\($0)" }.joined(separator: ", ")
+        if !dropped.isEmpty {
+            let who = wish.isInPlace ? "Members that replace these later" : "The new members"
+            found.append(
+                .warning("\(who) do not get \(dropped).", "Add what you need to spec.options.extraArgs, in a spec file."))
+        }
+        let unread = old.members.filter { !$0.entry.name.isEmpty && $0.process?.settings.isEmpty != false }
+        if !unread.isEmpty {
+            found.append(
+                .warning(
+                    "The flags of \(Self.names(unread)) cannot be read from here, and are not carried over.",
+                    "Compare them with the spec: above all --max-request-bytes, --max-txn-ops and --auto-compaction-retention.")
+            )
+        }
+        return found
     }
 
     // MARK: Who else is there

@@ -49,7 +49,9 @@ struct AdoptionWish: Sendable, Hashable {
         case nil: break
         }
         spec.storage.quota = Self.quota(for: old, least: spec.storage.quota)
-        Self.copyOptions(of: old, to: &spec.options)
+        let settings = AdoptedSettings(old)
+        spec.options = settings.options
+        spec.maintenance.compaction = settings.compaction
         // Members on several machines always have TLS.
         let isSecure = old.members.contains { ($0.entry.clientURLs + $0.entry.peerURLs).contains { $0.hasPrefix("https://") } }
         if isSecure || spec.runtime.hosts != nil {
@@ -81,7 +83,7 @@ struct AdoptionWish: Sendable, Hashable {
     private func chooseEngine(_ spec: inout EtcdClusterSpec, _ old: OldCluster) {
         let release = old.release
         spec.engine.version = release.description
-        let isKeptByNative = release == .init("3.5") || release == .init("3.6")
+        let isKeptByNative = Engine.nativeVersions.contains(release.description)
         spec.engine.type = self.isInPlace ? .etcd : self.engine ?? (isKeptByNative ? Engine.standard : .etcd)
     }
 
@@ -104,16 +106,5 @@ struct AdoptionWish: Sendable, Hashable {
         let settings = old.members.compactMap { $0.process?.settings["quota-backend-bytes"].flatMap { Int64($0) } }
         let told = ([old.quota].compactMap(\.self) + settings).filter { (1 << 20...1 << 50).contains($0) }.max() ?? 0
         return max(least, told, StorageSpec.leastQuota(forDatabaseOf: old.size))
-    }
-
-    private static func copyOptions(of old: OldCluster, to options: inout EtcdOptions) {
-        let processes = old.members.compactMap(\.process)
-        func number(_ name: String) -> Int64? {
-            processes.compactMap { $0.settings[name].flatMap { Int64($0) } }.filter { $0 > 0 }.max()
-        }
-        if let heartbeat = number("heartbeat-interval") { options.heartbeatInterval = .milliseconds(heartbeat) }
-        if let election = number("election-timeout") { options.electionTimeout = .milliseconds(election) }
-        // etcd's own default is ten times ours: it costs memory, and members may differ in it.
-        if let count = number("snapshot-count") { options.snapshotCount = Int(clamping: count) }
     }
 }

@@ -1,5 +1,6 @@
 internal import AsyncHTTPClient
 internal import Backups
+internal import Certificates
 internal import Glibc
 internal import NIOCore
 internal import NIOHTTP1
@@ -23,6 +24,7 @@ struct HTTPStoreConnection: StoreConnection {
     func send(_ call: StoreCall) throws(StoreSilence) -> StoreReply {
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
+            tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
             if let authorities = call.authorities {
                 tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(authorities))]
             }

@@ -137,6 +137,7 @@ struct AgentCommand: AsyncParsableCommand {
             var members = ProcessRuntime.Settings()
             members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
             members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
+            members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
             members.doors = configuration.pod?.doors
             let news = ServiceNews(.own, servers: 1) { log.warning("\($0)") }
             let agent = try Agent(

@@ -31,6 +31,7 @@ struct ClientCertificateCommand: ControllerCommand {
             Examples:
               quorate certificates client orders
               quorate certificates client orders --user alice --output /etc/orders-client
+              quorate certificates client orders --no-common-name --output ./gateway-client
             """)
 
     @Argument(help: "The cluster's name.", completion: .names(.clusters))
@@ -38,6 +39,9 @@ struct ClientCertificateCommand: ControllerCommand {
 
     @Option(name: .long, help: ArgumentHelp("The certificate's common name; with etcd's auth, the user.", valueName: "name"))
     var user = "client"
+
+    @Flag(name: .long, help: "Issue a certificate without a common name, as etcd's JSON gateway requires with users.")
+    var noCommonName = false
 
     @Option(
         name: .long, help: ArgumentHelp("Where to write; ./NAME-client when left out.", valueName: "dir"),
@@ -52,7 +56,8 @@ struct ClientCertificateCommand: ControllerCommand {
         // A renewed certificate keeps its key, so that a client which reads the files now finds two that fit.
         let known = (try? Files.read("\(directory)/client.key")).map { String(decoding: $0, as: UTF8.self) }
         let pair = known.flatMap { KeyPair(privateKey: $0) } ?? KeyPair()
-        let issued = try await context.client.certify(self.user, publicKey: pair.publicKey, for: self.name)
+        let issued = try await context.client.certify(
+            self.noCommonName ? "" : self.user, publicKey: pair.publicKey, for: self.name)
         let files = [
             ("ca.crt", issued.authorities), ("client.key", pair.privateKey), ("client.crt", issued.certificate),
         ]
@@ -61,7 +66,8 @@ struct ClientCertificateCommand: ControllerCommand {
         } catch {
             throw CommandError(.failed, error.description)
         }
-        context.note("\(directory): a certificate for \(self.user), which expires at \(issued.ends)\n")
+        let subject = self.noCommonName ? "without a common name" : "for \(self.user)"
+        context.note("\(directory): a certificate \(subject), which expires at \(issued.ends)\n")
         let urls = Endpoints.urls(of: cluster.status)
         let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
         context.print(

@@ -18,7 +18,8 @@ struct MemberCommand: AsyncParsableCommand {
             Takes etcd's flags, its ETCD_ environment variables, and its configuration file (--config-file). What this release \
             cannot do yet is refused when asked for, and what has no effect here is told in one line. --listen-client-urls \
             needs --advertise-client-urls: where clients are sent. SIGTERM ends it in order. --version says which release of \
-            etcd it keeps the API and disk of: 3.5, or with --etcd-version 3.6 that.
+            etcd it keeps the API and disk of: 3.5, or 3.6 or 3.7 with --etcd-version. Called through a link named etcd, \
+            quorate runs this command.
 
             Examples:
               quorate member --name a --data-dir ./a.etcd
@@ -53,7 +54,11 @@ struct MemberCommand: AsyncParsableCommand {
         do {
             member = try await MemberServer.start(
                 settings.configuration, log: { log.write($0) },
-                onServing: { ServiceManager.own.tell(.ready) { log.write(.warning, $0) } }, onEnd: { signal.yield($0) })
+                onServing: {
+                    // Scripts and test harnesses wait for this line of etcd's.
+                    log.write(.info, "ready to serve client requests")
+                    ServiceManager.own.tell(.ready) { log.write(.warning, $0) }
+                }, onEnd: { signal.yield($0) })
         } catch let error as MemberError {
             throw CommandError(error.code == .configuration ? .usage : .failed, error.message)
         }

@@ -44,6 +44,12 @@ struct RestoreFileOptions: ParsableArguments {
             valueName: "version"))
     var etcdVersion: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The release that wrote the WAL, such as 3.5.30; needed only if the restore asks for it.", valueName: "version"))
+    var sourceVersion: String?
+
     @Flag(name: .long, help: "Use a snapshot even if its hash is missing or wrong.")
     var skipHashCheck = false
 
@@ -63,7 +69,7 @@ struct RestoreFileOptions: ParsableArguments {
         self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
             || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
             || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
-            || self.json
+            || self.sourceVersion != nil || self.json
     }
 
     func validate() throws {
@@ -73,6 +79,10 @@ struct RestoreFileOptions: ParsableArguments {
         }
         if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version is a release from 3.4 on, such as 3.6, not \"\(etcdVersion)\".")
+        }
+        if let sourceVersion, sourceVersion.wholeMatch(of: /3\.\d+\.\d+/) == nil {
+            throw ValidationError(
+                "--source-version is a release with its patch number, such as 3.5.30, not \"\(sourceVersion)\".")
         }
         do { _ = try self.cluster() } catch { throw ValidationError(error.description) }
     }
@@ -100,6 +110,8 @@ struct RestoreFileOptions: ParsableArguments {
             from: paths, to: self.dataDir ?? "", target: target, cluster: cluster,
             bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)
         request.release = self.etcdVersion.flatMap { DataVersion($0) }
+        request.sourceReleases = self.sourceVersion.map { [$0] } ?? []
+        request.overridesRecordedRelease = self.sourceVersion != nil
         request.sourceClusterName = self.sourceCluster
         request.skipsHashCheck = self.skipHashCheck
         request.allowsForeignSources = self.allowForeignSources

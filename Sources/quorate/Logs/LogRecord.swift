@@ -9,8 +9,10 @@ enum LogFormat: String, Sendable, CaseIterable {
     /// For machines: one object per line, with the names that etcd's own log uses (`level`, `ts`, `logger`, `msg`).
     case json
 
+    /// - Parameter levelName: In JSON, replaces the name of the level.
     func line(
-        time: Timestamp, level: Logger.Level, label: String, message: String, metadata: Logger.Metadata
+        time: Timestamp, level: Logger.Level, label: String, message: String, metadata: Logger.Metadata,
+        levelName: String? = nil
     ) -> String {
         let fields = metadata.sorted { $0.key < $1.key }
         switch self {
@@ -21,7 +23,7 @@ enum LogFormat: String, Sendable, CaseIterable {
             return "\(time.withMilliseconds) \(level)\(pad) \(Self.flat(message))\(rest)\n"
         case .json:
             var object: [(String, String)] = [
-                ("level", quoted(level.rawValue)), ("ts", quoted(time.withMilliseconds)),
+                ("level", quoted(levelName ?? level.rawValue)), ("ts", quoted(time.withMilliseconds)),
                 ("logger", quoted(label)), ("msg", quoted(message)),
             ]
             let reserved = Set(object.map(\.0))

@@ -31,7 +31,7 @@ struct MemberLog: Sendable {
             }
         let text = LogFormat.json.line(
             time: self.clock.now(), level: level, label: "member", message: line.message,
-            metadata: line.fields.mapValues { .string($0) })
+            metadata: line.fields.mapValues { .string($0) }, levelName: level == .warning ? "warn" : nil)
         Terminal.write(text, to: STDERR_FILENO)
     }
 

@@ -15,13 +15,13 @@ struct DifferentialTests {
     private static let count = unsafe getenv("QUORATE_OPERATIONS").flatMap { Int(unsafe String(cString: $0)) } ?? 2000
     private static let seed = unsafe getenv("QUORATE_SEED").flatMap { UInt64(unsafe String(cString: $0)) } ?? 1
 
-    @Test("Calls of every kind")
-    func calls() async throws {
-        let etcd = try await EtcdProcess.start(EtcdBinary.find(.v35), extra: ["--unsafe-no-fsync"])
-        let bench = try await MemberBench.start()
+    @Test("Calls of every kind", arguments: EtcdVersion.maintained)
+    func calls(version: EtcdVersion) async throws {
+        let etcd = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--unsafe-no-fsync"])
+        let bench = try await MemberBench.start(["--etcd-version=\(version)"])
         let (theirs, ours) = (try RemoteMember(etcd.clientURL), try RemoteMember(bench.clientURL))
         do {
-            try await self.compare(ours, theirs)
+            try await self.compare(ours, theirs, etcd.binary)
         } catch {
             Issue.record(error, "seed \(Self.seed)")
         }
@@ -33,9 +33,10 @@ struct DifferentialTests {
         etcd.kill()
     }
 
-    private func compare(_ ours: RemoteMember, _ theirs: RemoteMember) async throws {
+    private func compare(_ ours: RemoteMember, _ theirs: RemoteMember, _ binary: EtcdBinary) async throws {
         let (ourNames, theirNames) = (try await ours.names(), try await theirs.names())
         var requests = Requests(seed: Self.seed)
+        requests.nestsWithoutSpace = !binary.predates35(patch: 33)
         for index in 1...Self.count {
             let request = requests.draw()
             async let one = ours.ask(request, ourNames)
@@ -86,6 +87,8 @@ struct MemberBench {
     let member: MemberServer
     let directory: TemporaryDirectory
     let clientURL: String
+
+    var clientPort: Int { self.clientURL.split(separator: ":").last.flatMap { Int($0) } ?? 0 }
 
     /// - Parameter arguments: Flags of `quorate member`.
     static func start(

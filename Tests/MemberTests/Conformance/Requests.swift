@@ -9,7 +9,10 @@ struct Requests {
     var random: SeededRandom
     /// The members' revision, as of now, so that revisions asked for are near it.
     var revision: Int64 = 1
-    var compacted: Int64 = 0
+    var compacted: Int64 = 0 { didSet { self.compactions.insert(self.compacted) } }
+    private var compactions: Set<Int64> = []
+    /// False for an etcd that still carries out nested puts under the NOSPACE alarm.
+    var nestsWithoutSpace = true
     /// Follow what was drawn before, in this order.
     private var next: [ClientRequest] = []
 
@@ -27,7 +30,7 @@ struct Requests {
         case 240..<500: .put(self.put())
         case 500..<580: .deleteRange(self.deleteRange())
         case 580..<780: .txn(self.txn())
-        case 780..<800: .compact(CompactionRequest(revision: self.pastRevision(), physical: true))
+        case 780..<800: .compact(CompactionRequest(revision: max(1, self.pastRevision()), physical: true))
         case 800..<850:
             .leaseGrant(LeaseGrantRequest(ttl: self.pick([1_000, 5_000, 100_000, 9_000_000_001]), id: self.lease()))
         case 850..<880: .leaseRevoke(LeaseRevokeRequest(id: self.lease()))
@@ -65,8 +68,10 @@ struct Requests {
 
     /// For a while there is no space, and then there is again.
     private mutating func noSpace() -> ClientRequest {
+        var txn = self.txn()
+        while txn.hasInner, !self.nestsWithoutSpace { txn = self.txn() }
         self.next = [
-            .put(self.put()), .txn(self.txn()), .leaseGrant(LeaseGrantRequest(ttl: 1000, id: self.lease())), .status,
+            .put(self.put()), .txn(txn), .leaseGrant(LeaseGrantRequest(ttl: 1000, id: self.lease())), .status,
             .deleteRange(self.deleteRange()), .leaseRevoke(LeaseRevokeRequest(id: self.lease())),
             .alarm(AlarmRequest(action: .get)), .alarm(AlarmRequest(action: .deactivate, memberID: 1, alarm: .noSpace)),
             .alarm(AlarmRequest(action: .get)),
@@ -78,8 +83,7 @@ struct Requests {
         let (key, rangeEnd) = self.chance(0.5) ? ([0], [0]) : self.bounds()
         let start = Int64.random(in: max(1, self.compacted - 2)...max(2, self.revision), using: &self.random)
         var request = WatchCreateRequest(key: key, rangeEnd: rangeEnd, prevKv: self.chance(0.5))
-        // What was deleted at the compacted revision itself is still told from 3.5.19 on.
-        request.startRevision = start == self.compacted ? start + 1 : start
+        request.startRevision = start
         request.filters = self.pick([[], [], [.noPut], [.noDelete]])
         request.fragment = self.chance(0.3)
         return request
@@ -177,8 +181,8 @@ struct Requests {
 
     private mutating func hashRevision() -> Int64 {
         let revision = self.chance(0.3) ? 0 : self.pastRevision()
-        // The compacted revision itself has a hash from 3.5.5 on.
-        return revision == self.compacted ? 0 : revision
+        // For a revision that it has compacted, etcd returns the hash that it computed before the compaction.
+        return self.compactions.contains(revision) ? 0 : revision
     }
 
     private mutating func lease() -> Int64 { self.pick(Self.leases) }

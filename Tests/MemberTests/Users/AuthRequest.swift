@@ -60,12 +60,6 @@ extension RemoteMember {
         }
     }
 
-    /// None for a role that is not there.
-    func permissions(of role: String) async -> [Permission] {
-        let response: AuthRoleGetResponse? = try? await self.call(Self.auth("RoleGet"), AuthRoleGetRequest(role: role))
-        return response?.perm ?? []
-    }
-
     private func change<Request: WireMessage>(
         _ name: String, _ request: Request, _ names: MemberNames
     ) async throws(EtcdError) -> Answer {

@@ -1,7 +1,10 @@
 import EtcdWire
 import Glibc
+import Platform
+import Store
 import TestSupport
 import Testing
+import WriteAheadLog
 
 @testable import EtcdAPI
 @testable import EtcdClient
@@ -16,21 +19,25 @@ struct UserDifferentialTests {
     private static let count = unsafe getenv("QUORATE_USER_CALLS").flatMap { Int(unsafe String(cString: $0)) } ?? 400
     private static let seed = unsafe getenv("QUORATE_SEED").flatMap { UInt64(unsafe String(cString: $0)) } ?? 1
 
-    @Test("Calls of every kind by users of every kind")
-    func calls() async throws {
+    @Test("Calls of every kind by users of every kind; etcd's WAL replays to its HashKV", arguments: EtcdVersion.maintained)
+    func calls(version: EtcdVersion) async throws {
         // Hashes that cost nothing, and tokens that outlive the run.
         let flags = ["--bcrypt-cost=4", "--auth-token-ttl=3600"]
-        let etcd = try await EtcdProcess.start(EtcdBinary.find(.v35), extra: ["--unsafe-no-fsync"] + flags)
-        let bench = try await MemberBench.start(flags)
+        let etcd = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--unsafe-no-fsync"] + flags)
+        let bench = try await MemberBench.start(flags + ["--etcd-version=\(version)"])
         let (theirs, ours) = (try RemoteMember(etcd.clientURL), try RemoteMember(bench.clientURL))
         do {
             var trial = UserTrial(
                 ours: ours, ourNames: try await ours.names(), theirs: theirs, theirNames: try await theirs.names(),
-                seed: Self.seed)
+                binary: etcd.binary, seed: Self.seed)
             try await trial.begin()
             for _ in 1...Self.count { try await trial.step() }
             // Where either is rare little was compared.
             #expect(min(trial.refused, trial.allowed) * 10 > Self.count, "\(trial.refused) and \(trial.allowed)")
+            let hash = try await trial.hashOfEtcd()
+            await theirs.close()
+            try await etcd.stop()
+            #expect(try Self.replayedHash(of: etcd) == hash, "seed \(Self.seed)")
         } catch {
             Issue.record(error, "seed \(Self.seed)")
         }
@@ -39,6 +46,14 @@ struct UserDifferentialTests {
         await ours.close()
         try await bench.member.stop()
         etcd.kill()
+    }
+
+    private static func replayedHash(of etcd: EtcdProcess) throws -> UInt32 {
+        var store = try Store(backend: MemoryBackend())
+        store.txnRules = try #require(TxnRules(release: etcd.binary.release))
+        let log = try LogReader.read("\(etcd.dataDirectory)/member/wal", after: WALSnapshot(), disk: RealDisk())
+        for entry in log.entries { _ = store.apply(entry, uptime: .zero) }
+        return try store.hashKV(HashKVRequest()).hash
     }
 }
 
@@ -62,16 +77,20 @@ struct UserTrial {
     private var tokens: [String: (ours: String, theirs: String)] = [:]
     /// Whether users count.
     private var isOn = false
-    /// Whether there is an alarm, which leaves no space.
-    private var isFull = false
+    private let binary: EtcdBinary
     private var requests: Requests
     private var users: AuthRequests
     private var index = 0
     private(set) var (allowed, refused) = (0, 0)
 
-    init(ours: RemoteMember, ourNames: MemberNames, theirs: RemoteMember, theirNames: MemberNames, seed: UInt64) {
+    init(
+        ours: RemoteMember, ourNames: MemberNames, theirs: RemoteMember, theirNames: MemberNames, binary: EtcdBinary,
+        seed: UInt64
+    ) {
+        self.binary = binary
         (self.ours, self.ourNames, self.theirs, self.theirNames) = (ours, ourNames, theirs, theirNames)
         (self.requests, self.users) = (Requests(seed: seed), AuthRequests(seed: seed))
+        self.requests.nestsWithoutSpace = !binary.predates35(patch: 33)
     }
 
     struct Difference: Error, CustomStringConvertible {
@@ -101,18 +120,22 @@ struct UserTrial {
         case 26..<29: try await self.watch(by: self.caller())
         default:
             let request = self.requests.draw()
+            var caller = self.caller()
+            switch (request, caller) {
             // An alarm that its caller may not end would stay.
-            guard case .alarm(let alarm) = request else { return try await self.ask(request, by: self.caller()) }
-            try await self.ask(request, by: .root)
-            if alarm.action != .get { self.isFull = alarm.action == .activate }
+            case (.alarm(let alarm), _) where alarm.action == .deactivate: caller = .root
+            // 3.5.28 to 3.5.31 tell their status to root alone.
+            case (.status, .user) where self.binary.predates35(patch: 32): caller = .root
+            default: break
+            }
+            try await self.ask(request, by: caller)
         }
         if !self.isOn, self.users.roll(10) == 0 { try await self.change(.enable, by: .nobody) }
         if self.index % 10 == 0 { self.requests.revision = try await self.ourRevision() }
     }
 
     private mutating func caller() -> Caller {
-        if self.isFull { return OlderEtcd.callerWhileFull }
-        return switch self.users.roll(20) {
+        switch self.users.roll(20) {
         case 0: .nobody
         case 1: .stranger(self.users.pick(["", "x", "stranger.1", "a.b.c"]))
         case 2..<5: .root
@@ -123,22 +146,8 @@ struct UserTrial {
     // MARK: Calls
 
     private mutating func change(_ request: AuthRequest, by caller: Caller) async throws {
-        var request = request
-        if case .roleGrantPermission(let grant) = request {
-            let permissions = await self.atOurs(.root) { member, _ in await member.permissions(of: grant.name) }
-            // The same order at both, whatever Go sorts with.
-            if permissions.count >= OlderEtcd.sortedAlike, let first = permissions.first {
-                request = .roleRevokePermission(.init(role: grant.name, key: first.key, rangeEnd: first.rangeEnd))
-            }
-        }
         let mine = await self.atOurs(caller) { await $0.ask(request, $1) }
-        let wanted: Answer
-        if case .roleGrantPermission(let grant) = request, grant.perm?.isEmptyRange == true {
-            guard self.isOn else { return }
-            wanted = await self.atTheirs(caller) { await $0.ask(OlderEtcd.refusedAlike, $1) }
-        } else {
-            wanted = await self.atTheirs(caller) { await $0.ask(request, $1) }
-        }
+        let wanted = await self.atTheirs(caller) { await $0.ask(request, $1) }
         try self.compare(mine, wanted, "\(request)", caller)
         guard case .message = wanted else { return }
         if case .disable = request { self.isOn = false }
@@ -159,44 +168,21 @@ struct UserTrial {
     }
 
     private mutating func ask(_ request: ClientRequest, by caller: Caller) async throws {
-        let refusal = self.isOn && caller != .root ? await self.refusalOfNewer(request, caller) : nil
         let mine = await self.atOurs(caller) { await $0.ask(request, $1) }
-        // What is wrong with a request in itself, such as a key that is put twice, is told before any refusal.
-        if let refusal, mine == refusal || !mine.isFailure { return try self.compare(mine, refusal, "\(request)", caller) }
         let wanted = await self.atTheirs(caller) { await $0.ask(request, $1) }
         try self.compare(mine, wanted, "\(request)", caller)
         if case .compact(let compaction) = request, !mine.isFailure { self.requests.compacted = compaction.revision }
     }
 
-    /// How newer releases refuse a call that 3.5.1 carries out, as 3.5.1 says it of a call that it refuses for the same reason.
-    private func refusalOfNewer(_ request: ClientRequest, _ caller: Caller) async -> Answer? {
-        let question: ClientRequest
-        switch request {
-        case .txn(let txn) where txn.isCheckedInPart:
-            question = .txn(await OlderEtcd.whole(txn) { await self.keys(ofLease: $0) })
-        case .leaseTimeToLive(let lease) where lease.keys:
-            var keys = await self.keys(ofLease: lease.id)
-            // Nobody may ask, whatever the keys.
-            if caller == .nobody { keys.append([0]) }
-            question = .txn(TxnRequest(success: keys.map { .range(RangeRequest(key: $0)) }))
-        case .moveLeader, .downgrade: question = OlderEtcd.rootWork
-        default: return nil
-        }
-        let answer = await self.atTheirs(caller) { await $0.ask(question, $1) }
-        return answer.isRefusal ? answer : nil
-    }
-
-    private func keys(ofLease id: Int64) async -> [[UInt8]] {
-        let request = LeaseTimeToLiveRequest(id: id, keys: true)
-        return await self.atTheirs(.root) { member, _ in
-            (try? await member.call(Methods.leaseTimeToLive, request))?.keys ?? []
-        }
+    func hashOfEtcd() async throws -> UInt32 {
+        try await self.atTheirs(.root) { member, _ in try await member.call(Methods.hashKV, HashKVRequest()).hash }
     }
 
     private mutating func watch(by caller: Caller) async throws {
         let revision = try await self.ourRevision()
         self.requests.revision = revision
         let watch = self.requests.watch()
+        // A watch needs the permissions of a range. Before 3.5.33 etcd checked only the first key of an open-ended one.
         let range = RangeRequest(key: watch.key, rangeEnd: watch.rangeEnd, serializable: true, countOnly: true)
         let answer = await self.atTheirs(caller) { await $0.ask(.range(range), $1) }
         // What ends it: the last event of all that there are, where the watch may be and wants one.
@@ -249,13 +235,12 @@ struct UserTrial {
     private func atTheirs<Value>(
         _ caller: Caller, _ body: (RemoteMember, MemberNames) async throws -> Value
     ) async rethrows -> Value {
-        var token: String? =
+        let token: String? =
             switch caller {
             case .user(let name): self.tokens[name]?.theirs
             case .nobody: nil
             case .stranger(let token): token
             }
-        if !self.isOn { token = OlderEtcd.tokenWhileUsersAreOff }
         return try await RemoteMember.$token.withValue(token) { try await body(self.theirs, self.theirNames) }
     }
 }
@@ -271,5 +256,29 @@ extension RemoteMember {
         } catch {
             return (.failure(error.code, error.message), nil)
         }
+    }
+}
+
+extension RemoteMember.Answer {
+    fileprivate var isFailure: Bool {
+        if case .failure = self { true } else { false }
+    }
+
+    /// Whether it is about who asked.
+    fileprivate var isRefusal: Bool {
+        guard case .failure(let code, let message) = self else { return false }
+        return EtcdError(code, message).needsUser
+    }
+
+    /// The refusal as the cancel reason of a watch.
+    fileprivate var watchReason: String? {
+        guard self.isRefusal, case .failure(let code, let message) = self else { return nil }
+        let name =
+            switch code {
+            case .permissionDenied: "PermissionDenied"
+            case .unauthenticated: "Unauthenticated"
+            default: "InvalidArgument"
+            }
+        return "rpc error: code = \(name) desc = \(message)"
     }
 }

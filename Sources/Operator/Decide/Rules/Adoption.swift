@@ -211,6 +211,11 @@ extension Draft {
         guard let next = ranked.first(where: { $0.name != self.view.leader }) ?? ranked.first else { return nil }
         // A removal that cannot go on would keep a lost member of ours from being replaced.
         guard self.mayRemove(next) else { return nil }
+        let remedy =
+            self.status.adoption?.members.contains { $0.removedAt != nil } == true
+            ? "a person removes the members with the wrong data: quorate pause \(self.name), then etcdctl member remove"
+            : "spec.bootstrap.adopt is taken out, which removes the new members again"
+        if next.isHealthy, case .notYet(let turn) = self.requireMatchingData(for: Self.takeOver, remedy: remedy) { return turn }
         return self.removeAdopted(next)
     }
 

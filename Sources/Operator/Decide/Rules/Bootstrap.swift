@@ -11,6 +11,7 @@ extension Draft {
         guard self.status.clusterID == nil, self.operation?.type != .restore else { return nil }
         if self.operation?.type != .bootstrap {
             let kept = self.view.members.filter { ($0.process?.data ?? .empty) != .empty }
+            if kept.isEmpty, let turn = self.waitForRootPassword() { return turn }
             if let restore = self.spec.bootstrap?.restore {
                 // Members that run are no leftovers: the controller has only forgotten them.
                 guard kept.contains(where: \.isRunning) else {

@@ -21,7 +21,12 @@ extension Draft {
             if let refusal = self.startRefusal(of: member) {
                 self.block("Start \(member.name)", refusal, until: "spec.engine names another")
             } else if self.mayStart(member.name) {
-                starts.append(self.memberStart(member.name, self.joinOptions(for: member)))
+                var start = self.memberStart(member.name, self.joinOptions(for: member))
+                // A wrong flag in the spec must not keep a quorum from returning. If the last flags fail, the spec's are tried.
+                if !self.view.isQuorate, self.memory.restarts[member.name] == nil, let flags = process.lastTuning?.flags {
+                    start.options.tuning.flags = flags
+                }
+                starts.append(start)
             } else {
                 waiting = true
                 self.exitedMembers.insert(member.name)
@@ -71,16 +76,28 @@ extension Draft {
         self.view.listed.filter { self.runsOtherEngine($0) || self.hasOtherOptions($0) }
     }
 
-    func runsOtherEngine(_ member: MemberView) -> Bool {
-        guard let engine = member.process?.engine, !self.staysAsFound(member) else { return false }
+    /// Whether some member is to be restarted with another engine or release.
+    var changesEngine: Bool { self.view.listed.contains { self.runsOtherEngine($0) } }
+
+    func runsOtherEngine(_ member: MemberView) -> Bool { self.differsFromSpecEngine(member) && !self.staysAsFound(member) }
+
+    func differsFromSpecEngine(_ member: MemberView) -> Bool {
+        guard let engine = member.process?.engine else { return false }
         if engine != self.wantedEngine.type { return true }
         guard let release = member.response?.version, !release.isEmpty else { return false }
         return !self.spec.engine.isRelease(release)
     }
 
+    /// The running members whose agent is of an earlier version, and ignores flags that the spec has.
+    var membersIgnoringFlags: [MemberView] {
+        self.spec.options.flags.isEmpty ? [] : self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
+    }
+
     private func hasOtherOptions(_ member: MemberView) -> Bool {
         if member.process?.isTakenOver == true { return self.runsAsBefore(member) }
-        guard let process = member.process, let tuning = process.tuning else { return false }
+        guard let process = member.process, var tuning = process.tuning else { return false }
+        // A restart by an agent that ignores the flags would change nothing.
+        tuning.flags = tuning.flags ?? self.wantedTuning.flags
         if process.isPodOutdated == true { return true }
         return tuning != self.wantedTuning || process.security != self.wantedSecurity(of: member.name)
             || self.newPeerURL(of: member) != nil
@@ -94,17 +111,18 @@ extension Draft {
     /// and after it handed over, and only while every member is healthy and has caught up.
     mutating func updateMembers() -> Turn? {
         self.reportTakenOver()
-        let due = self.view.listed.filter {
+        var due = self.view.listed.filter {
             self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isOrderedToRestart($0)
         }
         guard self.view.isQuorate, self.allowsRestarts, !due.isEmpty else { return nil }
-        let changesEngine = due.contains { self.runsOtherEngine($0) }
+        let changesEngine = self.changesEngine
         let what =
             changesEngine
             ? "Restart as \(self.engineWords)"
             : due.contains { self.hasOtherOptions($0) } ? "Restart with new options" : Self.restartOrdered
-        if changesEngine, let refusal = self.versionRefusal {
-            self.block(what, refusal, until: "spec.engine names another")
+        if changesEngine, let refusal = self.versionRefusal ?? self.input.observed.engineRefusal {
+            self.block(
+                what, refusal, until: "\(self.versionRefusal == nil ? "that is fixed, or " : "")spec.engine names another")
             return nil
         }
         let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnseen }
@@ -124,7 +142,18 @@ extension Draft {
                 isTransient: true)
             return nil
         }
+        let remedy = "a person sets spec.engine to the engine with the right data, and runs: quorate restart \(self.name)"
+        if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
+            // A requested restart goes ahead once the result is known: it is the way back, too.
+            due = turn == nil ? due.filter { self.isOrderedToRestart($0) } : []
+            if due.isEmpty { return turn }
+        }
         if changesEngine, case .notYet(let turn) = self.prepareDowngrade(for: what) { return turn }
+        return self.updateNext(of: due)
+    }
+
+    /// Takes the next step with one of the members that are to be restarted, the leader last.
+    private mutating func updateNext(of due: [MemberView]) -> Turn? {
         guard let next = due.first(where: { $0.name != self.view.leader }) ?? due.first else { return nil }
         if let url = self.newPeerURL(of: next), let id = next.entry?.id {
             return self.act(
@@ -198,7 +227,7 @@ extension Draft {
         let options = self.spec.options
         return MemberTuning(
             quota: self.quota, heartbeatInterval: options.heartbeatInterval,
-            electionTimeout: options.electionTimeout, snapshotCount: options.snapshotCount)
+            electionTimeout: options.electionTimeout, snapshotCount: options.snapshotCount, flags: options.flags)
     }
 
     /// How a member joins or rejoins an existing cluster: with every listed member or, while the list is unknown, with every
@@ -217,5 +246,16 @@ extension Draft {
             initial.append(InitialMember(name: place.name, peerURL: place.peerURL))
         }
         return self.startOptions(.existing, cluster: initial, security: self.startSecurity(of: member))
+    }
+}
+
+extension EtcdOptions {
+    /// See ``MemberTuning/flags``.
+    fileprivate var flags: [String] {
+        let fields = [
+            self.maxRequestBytes.map { "--max-request-bytes=\($0)" }, self.maxTxnOps.map { "--max-txn-ops=\($0)" },
+            self.watchProgressNotifyInterval.map { "\(MemberTuning.watchProgressFlag)\($0.nanoseconds / 1_000_000)ms" },
+        ]
+        return fields.compactMap(\.self) + self.extraArgs
     }
 }

@@ -157,7 +157,8 @@ extension Draft {
         let (wanted, levels) = (self.spec.engine.level, others.compactMap(\.level))
         let isBeforeReturn = !levels.isEmpty && levels.allSatisfy { $0 > wanted }
         // They may still send old entries of the log.
-        let isBeforeLast = wanted >= .withoutOlderStore && levels.contains { $0 < wanted }
+        let rejectsV2 = wanted >= .withoutOlderStore || self.wantedEngine.type == .etcd && wanted >= EtcdLevel(3, 6)
+        let isBeforeLast = rejectsV2 && levels.contains { $0 < wanted }
         guard isBeforeReturn || isBeforeLast || self.versionRefusal != nil else { return nil }
         return others.compactMap(\.lastEngine).first { !isBeforeLast || $0.level < wanted }
     }

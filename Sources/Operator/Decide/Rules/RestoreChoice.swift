@@ -40,6 +40,7 @@ extension Draft {
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
         question.allowsDamagedLog = source.allowsDamagedLog
+        if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
         if question.includesLaterWrites { question.survivors = self.survivingData }

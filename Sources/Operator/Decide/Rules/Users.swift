@@ -23,6 +23,20 @@ extension Draft {
         }
     }
 
+    /// Does not create a cluster that could not be given its root password: it would be open to everybody.
+    mutating func waitForRootPassword() -> Turn? {
+        guard let auth = self.spec.auth, let failure = self.input.observed.root?.failure else { return nil }
+        self.block("Bootstrap", failure, until: "\(auth.place) can be read and has a password")
+        return self.wait("The cluster is not created without root's password: \(failure).", for: .seconds(1))
+    }
+
+    /// Whether the cluster must not be reported as available, because it is to have users and is open to everybody. One that was
+    /// available before it got `spec.auth` stays so.
+    var awaitsAuthentication: Bool {
+        self.spec.auth != nil && !self.isAdopting && self.input.observed.isAuthEnabled != true
+            && !self.cluster.status.conditions.contains { $0.type == "Available" && $0.status == .true }
+    }
+
     /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.
     func usersNote(of choice: RestoreChoice) -> String {
         guard choice.resolved.isAuthEnabled else { return "" }
