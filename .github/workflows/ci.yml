@@ -1,0 +1,31 @@
+name: CI
+
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+  # For tags, the release workflow calls this one.
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: swift:6.3.1-bookworm
+      # Tests create network and mount namespaces, and leave orphaned members for an init process to reap.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
