@@ -186,8 +186,7 @@ let network: [Target] = [
         "Console",
         [
             "Platform", "Domain", "YAML", "EtcdWire", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes",
-            "Reconcile",
-            "Kubernetes", "Operator", log,
+            "Digests", "Reconcile", "Kubernetes", "Operator", log,
             .product(name: "NIOCore", package: "swift-nio"),
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOPosix", package: "swift-nio"),

@@ -6,12 +6,18 @@ metadata:
   namespace: shop
 spec:
   replicas: 3
-  tls: {}                            # without it every pod that reaches the members can read and write their keys
+  tls:                               # {} is enough; without it every pod that reaches the members can read and write
+    clientSecret: {name: orders-server}   # your own certificates, as cert-manager writes them; issued when left out
+    peerSecret: {name: orders-peer}
   auth:                              # etcd asks everybody for a user; without it, users are left to you
     rootPasswordSecret: {name: orders-root, key: password}   # of the same namespace
   backup:
     store:
-      s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}   # the Secret quorate-aws has the keys
+      s3:
+        bucket: etcd-backups
+        endpoint: https://s3.example.com
+        credentialsSecret: {name: orders-s3}     # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the operator's keys when left out
+    sharedWith: [shop-staging]       # other namespaces that may restore these backups
     schedule: "*/30 * * * *"
   runtime:
     kubernetes:                      # each field may be left out
@@ -25,6 +31,9 @@ spec:
       resources:
         requests: {cpu: 500m, memory: 1Gi}
         limits: {memory: 2Gi}
+      priorityClassName: storage
+      serviceAccountName: orders
+      securityContext: {runAsUser: 2379, fsGroup: 2379}
       nodeSelector: {disk: ssd}
       tolerations:
       - {key: dedicated, operator: Equal, value: etcd, effect: NoSchedule}

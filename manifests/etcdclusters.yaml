@@ -83,7 +83,7 @@ spec:
                   version:
                     type: string
                     pattern: "^3[.][4-7]([.][0-9]{1,5})?$"
-                    description: "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 and 3.6."
+                    description: "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 to 3.7."
                     default: "3.5"
                   binaryDirectory:
                     type: string
@@ -914,6 +914,85 @@ spec:
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                         - name
+                      priorityClassName:
+                        type: string
+                        pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                        maxLength: 253
+                        description: "The PriorityClass of members' pods."
+                      serviceAccountName:
+                        type: string
+                        pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                        maxLength: 253
+                        description: "The ServiceAccount of members' pods. Its token is not mounted."
+                      securityContext:
+                        type: object
+                        description: "The security context of members' pods. Each field replaces its default, which meets the restricted profile."
+                        properties:
+                          runAsUser:
+                            type: integer
+                            format: int64
+                            description: The user ID of the container.
+                            minimum: 0
+                            maximum: 2147483647
+                          runAsGroup:
+                            type: integer
+                            format: int64
+                            description: The group ID of the container.
+                            minimum: 0
+                            maximum: 2147483647
+                          fsGroup:
+                            type: integer
+                            format: int64
+                            description: The group that owns the files on the volume.
+                            minimum: 0
+                            maximum: 2147483647
+                          fsGroupChangePolicy:
+                            type: string
+                            description: "When the volume's owner is changed."
+                            enum:
+                            - OnRootMismatch
+                            - Always
+                          supplementalGroups:
+                            type: array
+                            description: Further groups of the container.
+                            items:
+                              type: integer
+                              format: int64
+                              description: A group ID.
+                              minimum: 0
+                              maximum: 2147483647
+                          seLinuxOptions:
+                            type: object
+                            description: The SELinux context of the container.
+                            properties:
+                              user:
+                                type: string
+                                description: The SELinux user label.
+                              role:
+                                type: string
+                                description: The SELinux role label.
+                              type:
+                                type: string
+                                description: The SELinux type label.
+                              level:
+                                type: string
+                                description: The SELinux level label.
+                          seccompProfile:
+                            type: object
+                            description: The seccomp profile of the container.
+                            required:
+                            - type
+                            properties:
+                              type:
+                                type: string
+                                description: The kind of profile.
+                                enum:
+                                - RuntimeDefault
+                                - Localhost
+                                - Unconfined
+                              localhostProfile:
+                                type: string
+                                description: "The profile's file on the node, for Localhost."
                       labels:
                         type: object
                         additionalProperties:
@@ -942,6 +1021,24 @@ spec:
                             description: Annotations of the service, such as those that load balancers want.
                         description: The service NAME-client, by which clients reach members.
                     description: "Members are in pods, one in each; {} for all defaults."
+                  ports:
+                    type: object
+                    properties:
+                      client:
+                        type: integer
+                        format: int64
+                        minimum: 1
+                        maximum: 64000
+                        description: The port for clients; each further member on the same host adds 100.
+                        default: 2379
+                      peer:
+                        type: integer
+                        format: int64
+                        minimum: 1
+                        maximum: 64000
+                        description: The port for other members; each further member on the same host adds 100.
+                        default: 2380
+                    description: "The members' ports; {} for 2379 and 2380, and any free ones when left out."
                 description: "Where members run: in pods, on machines with agents, or as processes of the controller's machine."
                 default:
                   kubernetes: {}
@@ -979,6 +1076,25 @@ spec:
                     maximum: 1000000000
                     description: Applied log entries after which etcd writes a snapshot of its own.
                     default: 10000
+                  maxRequestBytes:
+                    x-kubernetes-int-or-string: true
+                    pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
+                    description: The largest request; 1536Ki when left out.
+                  maxTxnOps:
+                    type: integer
+                    format: int64
+                    minimum: 1
+                    maximum: 1000000
+                    description: The most operations in a transaction; 128 when left out.
+                  watchProgressNotifyInterval:
+                    type: string
+                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    description: How often idle watches get a progress notification, if they ask for it; 10m when left out.
+                  extraArgs:
+                    type: array
+                    items:
+                      type: string
+                    description: Further flags of etcd, each as --name or --name=value.
                 description: Options of etcd itself; each is applied by a rolling restart.
               tls:
                 type: object
@@ -1016,6 +1132,17 @@ spec:
                         minLength: 1
                         description: "The authorities that may have issued the other side's certificate."
                     description: What members show clients, and whom they let in; issued when left out.
+                  clientSecret:
+                    type: object
+                    required:
+                    - name
+                    properties:
+                      name:
+                        type: string
+                        pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                        maxLength: 253
+                        description: "The name of a Secret in the cluster's namespace."
+                    description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
                   peer:
                     type: object
                     required:
@@ -1035,6 +1162,17 @@ spec:
                         minLength: 1
                         description: "The authorities that may have issued the other side's certificate."
                     description: What members show each other; issued when left out.
+                  peerSecret:
+                    type: object
+                    required:
+                    - name
+                    properties:
+                      name:
+                        type: string
+                        pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                        maxLength: 253
+                        description: "The name of a Secret in the cluster's namespace."
+                    description: "On Kubernetes, in place of peer: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
                 description: "TLS for clients and between members; {} has the controller issue the certificates."
               auth:
                 type: object
@@ -1100,6 +1238,17 @@ spec:
                             type: string
                             minLength: 1
                             description: "Keys, as in ~/.aws/credentials; those of the controller's environment when left out."
+                          credentialsSecret:
+                            type: object
+                            required:
+                            - name
+                            properties:
+                              name:
+                                type: string
+                                pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                maxLength: 253
+                                description: "The name of a Secret in the cluster's namespace."
+                            description: "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, used in place of the operator's keys."
                           addressing:
                             type: string
                             enum:
@@ -1115,6 +1264,13 @@ spec:
                   supersedes:
                     type: string
                     description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
+                  sharedWith:
+                    type: array
+                    items:
+                      type: string
+                      pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                      maxLength: 253
+                    description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
                     description: "When snapshots are taken: cron, five fields; on demand only when left out."
@@ -1371,6 +1527,8 @@ spec:
                         properties:
                           name:
                             type: string
+                            pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                            maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
                         description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt."
                       authoritySecret:
@@ -1380,6 +1538,8 @@ spec:
                         properties:
                           name:
                             type: string
+                            pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                            maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
                         description: "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key."
                       passwordSecret:
@@ -1971,6 +2131,8 @@ spec:
                         properties:
                           name:
                             type: string
+                            pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                            maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
                         description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt."
                       authoritySecret:
@@ -1980,6 +2142,8 @@ spec:
                         properties:
                           name:
                             type: string
+                            pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                            maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
                         description: "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key."
                       passwordSecret:
@@ -2104,3 +2268,24 @@ spec:
                 - type
             description: What the controller last saw. It alone writes here.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
+        x-kubernetes-validations:
+        - rule: "!has(self.spec.runtime.kubernetes) || has(self.status) && has(self.status.conditions) || size(self.metadata.name) <= 56 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
+          message: "metadata.name must begin with a letter, and have at most 56 lower-case letters, digits and -: services are named after it"
+        - rule: "has(self.spec.runtime.kubernetes) || !has(oldSelf.spec.runtime.kubernetes) || !has(oldSelf.status) || !has(oldSelf.status.token)"
+          message: "spec.runtime cannot be changed once the cluster has members: create another cluster from a snapshot"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.token) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.kubernetes.storage) && has(self.spec.runtime.kubernetes.storage.size) && type(self.spec.runtime.kubernetes.storage.size) == string && self.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || !(has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.kubernetes.storage) && has(oldSelf.spec.runtime.kubernetes.storage.size) && type(oldSelf.spec.runtime.kubernetes.storage.size) == string && oldSelf.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || int(self.spec.runtime.kubernetes.storage.size.substring(0, size(self.spec.runtime.kubernetes.storage.size) - 2)) >= int(oldSelf.spec.runtime.kubernetes.storage.size.substring(0, size(oldSelf.spec.runtime.kubernetes.storage.size) - 2))"
+          message: "spec.runtime.kubernetes.storage.size cannot become smaller: claims only grow"
+        - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports))"
+          message: spec.runtime.ports is not for pods, which always use 2379 and 2380
+        - rule: "!(has(self.status) && has(self.status.conditions)) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports)) || has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.ports)"
+          message: spec.runtime.ports is not for pods, which always use 2379 and 2380
+        - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.engine) && has(self.spec.engine.binaryDirectory))"
+          message: "spec.engine.binaryDirectory is not for Kubernetes: name an image in spec.runtime.kubernetes.image"
+        - rule: "!(has(self.status) && has(self.status.conditions)) || !(has(self.spec.engine) && has(self.spec.engine.binaryDirectory)) || has(oldSelf.spec.engine) && has(oldSelf.spec.engine.binaryDirectory)"
+          message: "spec.engine.binaryDirectory is not for Kubernetes: name an image in spec.runtime.kubernetes.image"
+        - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.engine) && has(self.spec.engine.type) && self.spec.engine.type == 'Native' && has(self.spec.engine.version) && !(self.spec.engine.version in ['3.5', '3.6', '3.7']))"
+          message: spec.engine.version of the native engine must be one of 3.5, 3.6, 3.7
+        - rule: "!(has(self.status) && has(self.status.conditions)) || !(has(self.spec.engine) && has(self.spec.engine.type) && self.spec.engine.type == 'Native' && has(self.spec.engine.version) && !(self.spec.engine.version in ['3.5', '3.6', '3.7'])) || has(oldSelf.spec.engine) && has(oldSelf.spec.engine.type) && oldSelf.spec.engine.type == 'Native' && has(oldSelf.spec.engine.version) && !(oldSelf.spec.engine.version in ['3.5', '3.6', '3.7'])"
+          message: spec.engine.version of the native engine must be one of 3.5, 3.6, 3.7

@@ -125,3 +125,6 @@ spec:
                 description: When the order succeeded or failed.
             description: What the controller last saw. It alone writes here.
             x-kubernetes-preserve-unknown-fields: true
+        x-kubernetes-validations:
+        - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
+          message: spec.clusterRef cannot be changed

@@ -63,6 +63,19 @@ subjects:
 - kind: ServiceAccount
   name: quorate
 ---
+# For backup stores that are directories below ./backups, as the default store is.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: quorate-backups
+  labels:
+    app.kubernetes.io/name: quorate
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      storage: 10Gi
+---
 # The commands of quorate --kubernetes go through the API server to the console; Prometheus reads the metrics.
 apiVersion: v1
 kind: Service
@@ -73,6 +86,8 @@ metadata:
 spec:
   selector:
     app.kubernetes.io/name: quorate
+    # The operator that holds the lease labels its pod.
+    quorate.dev/leader: "true"
   ports:
   - name: console
     port: 7300
@@ -120,6 +135,10 @@ spec:
         - 0.0.0.0:7303
         - --namespace
         - $(POD_NAMESPACE)
+        resources:
+          requests:
+            cpu: 50m
+            memory: 128Mi
         env:
         - name: HOME
           value: /data
@@ -152,10 +171,6 @@ spec:
             port: metrics
           periodSeconds: 5
           timeoutSeconds: 5
-        resources:
-          requests:
-            cpu: 50m
-            memory: 128Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -164,13 +179,23 @@ spec:
         volumeMounts:
         - name: data
           mountPath: /data
+        - name: controller
+          mountPath: /data/controller
+        - name: backups
+          mountPath: /data/controller/backups
         - name: aws
           mountPath: /data/.aws
           readOnly: true
       volumes:
-      # All that must last is in Kubernetes' API.
+      # All state is in Kubernetes' API.
       - name: data
         emptyDir: {}
+      # A volume of its own: a directory that is created for the mount below it would not be writable.
+      - name: controller
+        emptyDir: {}
+      - name: backups
+        persistentVolumeClaim:
+          claimName: quorate-backups
       # Keys of backup stores: its file credentials is read by default, others by spec.backup.store.s3.credentialsFile.
       - name: aws
         secret:

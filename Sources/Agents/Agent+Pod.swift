@@ -18,6 +18,8 @@ extension Agent {
         public var clusterUID: String?
         /// How long the member may take to end in order. Kubernetes gives the pod a minute.
         public var grace: Duration = .seconds(45)
+        /// Gets the lines of the member's log, for `kubectl logs`.
+        public var output: @Sendable ([UInt8]) -> Void = { _ in }
 
         public init(identity: AgentIdentity, doors: MemberDoors) {
             self.identity = identity
@@ -29,7 +31,9 @@ extension Agent {
 extension Agent.Pod {
     func startProbes() async throws -> HTTPServer {
         let readiness = MemberReadiness(url: self.doors.healthURL)
-        return try await PodProbes { await readiness.isReady() }.start(host: self.doors.address, port: self.probePort)
+        var probes = PodProbes(isReady: { await readiness.isReady() })
+        probes.metrics = { await readiness.ask("/metrics").flatMap { $0.status == 200 ? $0.text : nil } }
+        return try await probes.start(host: self.doors.address, port: self.probePort)
     }
 }
 
@@ -46,6 +50,18 @@ extension Agent {
                 self.log.notice("this agent has a new certificate")
             } catch {
                 self.log.warning("the certificate of this agent could not be renewed: \(error)")
+            }
+        }
+    }
+
+    /// Relays the member's log from now on. Once the task is cancelled it relays what is left, and ends.
+    func relayLog(of pod: Pod) -> Task<Void, Never> {
+        let start = LogRelay(below: self.clusters, disk: self.disk)
+        return Task {
+            var (relay, isRunning) = (start, true)
+            while isRunning {
+                isRunning = (try? await self.clock.sleep(for: .milliseconds(500))) != nil
+                while case let lines = relay.newLines(), !lines.isEmpty { pod.output(lines) }
             }
         }
     }

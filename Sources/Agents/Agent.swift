@@ -93,6 +93,7 @@ public struct Agent: Service {
             "an agent for members of this machine",
             metadata: ["address": "\(HostAndPort(host: self.configuration.host, port: self.configuration.port))"])
         let probes = try await pod?.startProbes()
+        let relay = pod.map { self.relayLog(of: $0) }
         self.onRunning()
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await self.keepMembers() }
@@ -107,6 +108,8 @@ public struct Agent: Service {
         await members.value
         // One that a call under way has started meanwhile.
         if let pod { await Task { await self.endMembers(of: pod) }.value }
+        relay?.cancel()
+        await relay?.value
         await probes?.shutdown(grace: .zero)
     }
 

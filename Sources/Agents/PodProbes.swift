@@ -5,9 +5,11 @@ internal import NIOHTTP1
 internal import NIOPosix
 
 /// What the kubelet asks of a pod, in clear text: `/livez`, whether the agent runs, and `/readyz`, whether its member serves.
-/// Everybody can ask, so the answer has no reasons.
+/// Everybody can ask, so the answer has no reasons. `/metrics` has the member's, so that Prometheus needs no certificate.
 struct PodProbes: Sendable {
     let isReady: @Sendable () async -> Bool
+    /// Nil where the member does not respond.
+    var metrics: @Sendable () async -> String? = { nil }
 
     /// Serves until it is shut down.
     func start(host: String, port: Int) async throws -> HTTPServer {
@@ -28,7 +30,10 @@ struct PodProbes: Sendable {
         case "/readyz":
             return await self.isReady()
                 ? HTTP1Response(.ok, "text/plain", "ok\n") : HTTP1Response(.serviceUnavailable, "text/plain", "not ready\n")
-        default: return HTTP1Response(.notFound, "text/plain", "only /livez and /readyz are served here\n")
+        case "/metrics":
+            return await self.metrics().map { HTTP1Response(.ok, "text/plain; version=0.0.4", $0) }
+                ?? HTTP1Response(.serviceUnavailable, "text/plain", "the member does not respond\n")
+        default: return HTTP1Response(.notFound, "text/plain", "only /livez, /readyz and /metrics are served here\n")
         }
     }
 }

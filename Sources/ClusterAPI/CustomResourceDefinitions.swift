@@ -57,25 +57,7 @@ public enum CustomResourceDefinitions {
         var subresources: Mapping = ["status": .mapping([:])]
         if let scale { subresources["scale"] = .mapping(scale) }
         let (group, version) = self.groupAndVersion
-        var statusSchema = status.schema(false)
-        statusSchema["description"] = "What the controller last saw. It alone writes here."
-        statusSchema["x-kubernetes-preserve-unknown-fields"] = true
-        let resource = ResourceSchema.of(type).map { Node.mapping($0.schema) }
-        var specSchema = spec.schema(true)
-        specSchema["description"] = resource?["properties"]?["spec"]?["description"]
-        // Kubernetes itself describes the other three fields of each object.
-        let schema: Mapping = [
-            "description": resource?["description"] ?? "",
-            "type": "object",
-            "required": ["spec"],
-            "properties": .mapping([
-                "apiVersion": .mapping(["type": "string"]),
-                "kind": .mapping(["type": "string"]),
-                "metadata": .mapping(["type": "object"]),
-                "spec": self.forKubernetes(.mapping(specSchema), isSpecOf: type.kind),
-                "status": self.forKubernetes(.mapping(statusSchema)),
-            ]),
-        ]
+        let schema = self.schema(type, spec: spec, status: status)
         let document: Mapping = [
             "apiVersion": "apiextensions.k8s.io/v1",
             "kind": "CustomResourceDefinition",
@@ -104,6 +86,36 @@ public enum CustomResourceDefinitions {
         ]
         let header = "# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.\n"
         return File(name: "\(type.plural).yaml", text: header + Node.mapping(document).yaml())
+    }
+
+    private static func schema<Object: ShownResource, Spec, Status>(
+        _ type: Object.Type, spec: Format<Spec>, status: Format<Status>
+    ) -> Mapping {
+        var statusSchema = status.schema(false)
+        statusSchema["description"] = "What the controller last saw. It alone writes here."
+        statusSchema["x-kubernetes-preserve-unknown-fields"] = true
+        let resource = ResourceSchema.of(type).map { Node.mapping($0.schema) }
+        var specSchema = spec.schema(true)
+        specSchema["description"] = resource?["properties"]?["spec"]?["description"]
+        // Kubernetes itself describes the other three fields of each object.
+        if type == EtcdCluster.self {
+            // Without a status kstatus takes a new object for ready.
+            statusSchema["default"] = .mapping(["observedGeneration": 0])
+        }
+        var schema: Mapping = [
+            "description": resource?["description"] ?? "",
+            "type": "object",
+            "required": ["spec"],
+            "properties": .mapping([
+                "apiVersion": .mapping(["type": "string"]),
+                "kind": .mapping(["type": "string"]),
+                "metadata": .mapping(["type": "object"]),
+                "spec": self.forKubernetes(.mapping(specSchema), isSpecOf: type.kind),
+                "status": self.forKubernetes(.mapping(statusSchema)),
+            ]),
+        ]
+        schema["x-kubernetes-validations"] = ValidationRules.of(kind: type.kind)
+        return schema
     }
 
     /// Lists whose elements are told apart by these fields, so that two can each apply some of them.

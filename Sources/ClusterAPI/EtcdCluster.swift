@@ -142,6 +142,8 @@ public struct BackupSpec: Sendable, Hashable {
     /// The uid of another cluster of this name whose store this one may take over. It names one cluster, so that a value left
     /// in the spec does not approve an empty start after the next loss.
     public var supersedes: String?
+    /// On Kubernetes: the other namespaces that may restore from this store.
+    public var sharedWith: [String] = []
     /// Cron, five fields.
     public var schedule: String?
     /// An IANA zone name; UTC when nil.

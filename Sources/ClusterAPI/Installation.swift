@@ -1,13 +1,13 @@
 internal import YAML
 
-/// What `kubectl apply` needs to have the controller run on Kubernetes, 1.20 and later.
+/// What `kubectl apply` needs to have the controller run on Kubernetes, and the Helm chart with the same objects.
 public enum Installation {
     /// - Parameter version: Of the program: the image is `quorate:VERSION`.
     public static func files(version: String) -> [CustomResourceDefinitions.File] {
         [self.everywhere(version), self.oneNamespace(version), self.roles]
     }
 
-    private static let origin = "# Made by `UPDATE=1 swift test --filter ManifestFileTests`.\n"
+    static let origin = "# Made by `UPDATE=1 swift test --filter ManifestFileTests`.\n"
 
     /// For all namespaces, from one of its own.
     private static func everywhere(_ version: String) -> CustomResourceDefinitions.File {
@@ -24,14 +24,8 @@ public enum Installation {
         let definitions = CustomResourceDefinitions.ofKubernetes.map(\.document)
         let own = "quorate-system"
         let documents =
-            [namespace] + definitions + [
-                self.account(own),
-                self.role("ClusterRole", "quorate", nil, self.workRules + self.lookRules),
-                self.binding("ClusterRoleBinding", to: "ClusterRole", "quorate", nil, account: own),
-                self.role("Role", "quorate-own", own, self.ownRules),
-                self.binding("RoleBinding", to: "Role", "quorate-own", own, account: own),
-                self.viewRole, self.editRole, self.service(own), self.deployment(own, version, arguments: []),
-            ]
+            [namespace] + definitions + [self.account(own)] + self.clusterRights(own) + [self.viewRole, self.editRole]
+            + Workload(namespace: own, image: "quorate:\(version)").documents
         let header = """
             # Quorate for all namespaces of a Kubernetes cluster:
             #   kubectl apply -f manifests/install.yaml
@@ -42,11 +36,8 @@ public enum Installation {
 
     /// Without rights on anything outside of one namespace.
     private static func oneNamespace(_ version: String) -> CustomResourceDefinitions.File {
-        let documents = [
-            self.account(nil), self.role("Role", "quorate", nil, self.workRules + self.ownRules),
-            self.binding("RoleBinding", to: "Role", "quorate", nil, account: nil), self.service(nil),
-            self.deployment(nil, version, arguments: self.onlyItsOwn),
-        ]
+        let workload = Workload(namespace: nil, image: "quorate:\(version)", arguments: Workload.ownNamespaceOnly)
+        let documents = [self.account(nil)] + self.namespaceRights(nil) + workload.documents
         let once = (CustomResourceDefinitions.ofKubernetes.map(\.name) + [self.roles.name]).map { " -f manifests/\($0)" }
         let header = """
             # Quorate for the clusters of one namespace, in which it runs too. It has no rights elsewhere.
@@ -74,6 +65,22 @@ public enum Installation {
     }
 
     // MARK: Rights
+
+    static func clusterRights(_ own: String) -> [String] {
+        [
+            self.role("ClusterRole", "quorate", nil, self.workRules + self.lookRules),
+            self.binding("ClusterRoleBinding", to: "ClusterRole", "quorate", nil, account: own),
+            self.role("Role", "quorate-own", own, self.ownRules),
+            self.binding("RoleBinding", to: "Role", "quorate-own", own, account: own),
+        ]
+    }
+
+    static func namespaceRights(_ own: String?) -> [String] {
+        [
+            self.role("Role", "quorate", own, self.workRules + self.ownRules),
+            self.binding("RoleBinding", to: "Role", "quorate", own, account: own),
+        ]
+    }
 
     /// In each namespace with clusters.
     private static let workRules = """
@@ -151,7 +158,7 @@ public enum Installation {
     }
 
     /// Kubernetes adds them to its own roles.
-    private static let viewRole = """
+    static let viewRole = """
         # Who may look at a namespace may look at its clusters.
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRole
@@ -170,7 +177,7 @@ public enum Installation {
 
         """
 
-    private static let editRole = """
+    static let editRole = """
         # Who may change a namespace may change its clusters, but not what the controller says of them.
         apiVersion: rbac.authorization.k8s.io/v1
         kind: ClusterRole
@@ -189,9 +196,9 @@ public enum Installation {
 
         """
 
-    // MARK: What runs
+    // MARK: Shared parts
 
-    private static func metadata(_ name: String, _ namespace: String?) -> String {
+    static func metadata(_ name: String, _ namespace: String?) -> String {
         """
         metadata:
           name: \(name)\(namespace.map { "\n  namespace: \($0)" } ?? "")
@@ -201,127 +208,7 @@ public enum Installation {
         """
     }
 
-    private static func account(_ namespace: String?) -> String {
+    static func account(_ namespace: String?) -> String {
         "apiVersion: v1\nkind: ServiceAccount\n" + self.metadata("quorate", namespace)
-    }
-
-    private static func service(_ namespace: String?) -> String {
-        """
-        # The commands of quorate --kubernetes go through the API server to the console; Prometheus reads the metrics.
-        apiVersion: v1
-        kind: Service
-        \(self.metadata("quorate", namespace))spec:
-          selector:
-            app.kubernetes.io/name: quorate
-          ports:
-          - name: console
-            port: 7300
-            targetPort: console
-          - name: metrics
-            port: 7303
-            targetPort: metrics
-
-        """
-    }
-
-    private static let onlyItsOwn = ["--namespace", "$(POD_NAMESPACE)"]
-
-    private static func deployment(_ namespace: String?, _ version: String, arguments: [String]) -> String {
-        """
-        apiVersion: apps/v1
-        kind: Deployment
-        \(self.metadata("quorate", namespace))spec:
-          replicas: 1
-          # The next one waits until this one has given up the lease. Members go on meanwhile.
-          strategy:
-            type: Recreate
-          selector:
-            matchLabels:
-              app.kubernetes.io/name: quorate
-          template:
-            metadata:
-              labels:
-                app.kubernetes.io/name: quorate
-            spec:
-              serviceAccountName: quorate
-              securityContext:
-                runAsNonRoot: true
-                runAsUser: 65532
-                runAsGroup: 65532
-                fsGroup: 65532
-                seccompProfile:
-                  type: RuntimeDefault
-        \(self.container(version, arguments))\
-              volumes:
-              # All that must last is in Kubernetes' API.
-              - name: data
-                emptyDir: {}
-              # Keys of backup stores: its file credentials is read by default, others by spec.backup.store.s3.credentialsFile.
-              - name: aws
-                secret:
-                  secretName: quorate-aws
-                  optional: true
-
-        """
-    }
-
-    private static func container(_ version: String, _ arguments: [String]) -> String {
-        let all = ["--kubernetes", "--data-dir", "/data/controller", "--metrics-listen", "0.0.0.0:7303"] + arguments
-        return """
-                  containers:
-                  - name: quorate
-                    image: quorate:\(version)
-                    command: [quorate, run]
-                    args:
-            \(all.map { "        - \($0)\n" }.joined())\
-                    env:
-                    - name: HOME
-                      value: /data
-                    - name: TMPDIR
-                      value: /data
-                    - name: POD_NAME
-                      valueFrom:
-                        fieldRef:
-                          fieldPath: metadata.name
-                    - name: POD_NAMESPACE
-                      valueFrom:
-                        fieldRef:
-                          fieldPath: metadata.namespace
-                    ports:
-                    - name: console
-                      containerPort: 7300
-                    - name: metrics
-                      containerPort: 7303
-                    livenessProbe:
-                      httpGet:
-                        path: /livez
-                        port: metrics
-                      initialDelaySeconds: 10
-                      periodSeconds: 10
-                      timeoutSeconds: 5
-                      failureThreshold: 6
-                    readinessProbe:
-                      httpGet:
-                        path: /readyz
-                        port: metrics
-                      periodSeconds: 5
-                      timeoutSeconds: 5
-                    resources:
-                      requests:
-                        cpu: 50m
-                        memory: 128Mi
-                    securityContext:
-                      allowPrivilegeEscalation: false
-                      readOnlyRootFilesystem: true
-                      capabilities:
-                        drop: [ALL]
-                    volumeMounts:
-                    - name: data
-                      mountPath: /data
-                    - name: aws
-                      mountPath: /data/.aws
-                      readOnly: true
-
-            """
     }
 }

@@ -15,6 +15,10 @@ public struct KubernetesRuntimeSpec: Sendable, Hashable {
     public var tolerations: PodPart?
     public var nodeSelector: [String: String] = [:]
     public var imagePullSecrets: PodPart?
+    public var priorityClassName: String?
+    public var serviceAccountName: String?
+    /// Of the pod. Each field replaces the controller's default for it.
+    public var securityContext: PodPart?
     /// Of pods, beside the controller's own.
     public var labels: [String: String] = [:]
     public var annotations: [String: String] = [:]

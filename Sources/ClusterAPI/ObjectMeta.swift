@@ -70,4 +70,13 @@ public struct Condition: Sendable, Hashable {
         self.observedGeneration = observedGeneration
         self.lastTransitionTime = lastTransitionTime
     }
+
+    /// The conditions of a cluster that are True when all is well. The others are False then.
+    private static let positive: Set = [
+        "Ready", "Available", "Quorate", "AllMembersReady", "AllMembersUpdated", "BackupReady", "BackupVerified",
+        "SchedulesReady", "Synced",
+    ]
+
+    /// Whether it has the status that it has in a healthy cluster.
+    public var isNormal: Bool { self.status == (Self.positive.contains(self.type) ? .true : .false) }
 }

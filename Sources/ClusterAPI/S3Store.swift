@@ -9,6 +9,8 @@ public struct S3StoreSpec: Sendable, Hashable {
     public var region: String?
     /// A file in the form of `~/.aws/credentials`; when nil the environment's keys, and then that file.
     public var credentialsFile: String?
+    /// On Kubernetes, in place of `credentialsFile`.
+    public var credentialsSecret: SecretNameSpec?
     /// What suits the endpoint when nil.
     public var addressing: S3Addressing?
     /// PEM; the authorities that the system trusts when nil.

@@ -22,6 +22,14 @@ public struct CertificateFiles: Sendable, Hashable {
     public var keyFile: String
     /// The authorities whose certificates the other side may have; anybody comes in when nil.
     public var caFile: String?
+    /// The Secret of the cluster's namespace whose keys the three names are; nil if they are paths.
+    public private(set) var secret: SecretNameSpec?
+
+    /// The keys of a Secret as cert-manager writes it.
+    public init(secret: SecretNameSpec) {
+        self.init(certFile: "tls.crt", keyFile: "tls.key", caFile: "ca.crt")
+        self.secret = secret
+    }
 
     public init(certFile: String, keyFile: String, caFile: String?) {
         self.certFile = certFile

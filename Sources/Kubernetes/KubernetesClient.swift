@@ -64,6 +64,13 @@ public final class KubernetesClient: Sendable {
         return try await self.write(kind, "POST", path, kind.named(object))
     }
 
+    /// Has the server validate and admit an object, and store nothing.
+    /// - Throws: `alreadyExists` only after the object was admitted.
+    public func dryRunCreate(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) {
+        let path = kind.path(namespace: object["metadata"]?["namespace"]?.string)
+        _ = try await self.write(kind, "POST", path, kind.named(object), query: ["dryRun": "All"])
+    }
+
     /// Puts an object in the place of the one whose `resourceVersion` it has.
     ///
     /// - Throws: `conflict` where the object was changed since.

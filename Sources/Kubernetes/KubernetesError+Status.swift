@@ -22,6 +22,9 @@ extension KubernetesError {
             reason: telling ?? reason, retryAfter: retryAfter ?? seconds)
     }
 
+    /// Whether a ResourceQuota has no room. The server gives that no reason or cause of its own, only these words.
+    public var exceedsQuota: Bool { self.code == .forbidden && self.message.contains("exceeded quota") }
+
     private static func code(_ code: Int, _ reason: String) -> Code {
         switch code {
         case 401: .unauthorized

@@ -31,20 +31,27 @@ public struct KubernetesLease: Sendable {
     ///
     /// - Parameters:
     ///   - highest: The highest term that is known from elsewhere, by which terms go on after the lease was deleted.
+    ///   - onOtherLeader: Called whenever another holder is seen to have renewed the lease.
     ///   - lead: Leads for one term, which is greater than all before. It is cancelled when the term is lost, and waited for
     ///     before the next; when it returns, the lease is given back. `isHeld` says whether it may still act.
     public func run(
-        after highest: @escaping @Sendable () async -> Int64,
+        after highest: @escaping @Sendable () async -> Int64, onOtherLeader: @Sendable () async -> Void = {},
         _ lead: @escaping @Sendable (_ term: Int64, _ isHeld: @escaping @Sendable () -> Bool) async -> Void
     ) async {
         var record = LeaseRecord(namespace: self.namespace, name: self.name, identity: self.identity)
         var lastWords = ""
+        var lastVersion: String?
         while !Task.isCancelled {
             do throws(KubernetesError) {
-                if let held = try await self.campaign(&record, highest) {
+                let found = try await self.client.get(.lease, self.namespace, self.name)
+                let version = found?["metadata"]?["resourceVersion"]?.string
+                defer { lastVersion = version }
+                if let held = try await self.campaign(for: found, &record, highest) {
                     self.log("leads, term \(held.term)")
                     await self.serve(held, record, lead)
                     self.log("no longer leads, term \(held.term)")
+                } else if let lastVersion, lastVersion != version {
+                    await onOtherLeader()
                 }
                 lastWords = ""
             } catch {
@@ -58,9 +65,8 @@ public struct KubernetesLease: Sendable {
     }
 
     private func campaign(
-        _ record: inout LeaseRecord, _ highest: @Sendable () async -> Int64
+        for found: Node?, _ record: inout LeaseRecord, _ highest: @Sendable () async -> Int64
     ) async throws(KubernetesError) -> HeldLease? {
-        let found = try await self.client.get(.lease, self.namespace, self.name)
         let known = await highest()
         let asked = self.clock.uptime()
         guard case .take(let lease, let term) = record.look(at: found, highest: known, now: self.clock.now(), uptime: asked)

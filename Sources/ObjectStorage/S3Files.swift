@@ -12,6 +12,9 @@ public final class S3Files: BackupFiles {
 
     public var uri: String { self.client.place.uri }
 
+    /// Returns the keys and values of a Secret. It may block.
+    public typealias ReadSecret = @Sendable (SecretName) throws(BackupError) -> [String: String]
+
     /// - Parameters:
     ///   - environment: Where the place leaves something open: endpoint, region, credentials.
     ///   - connection: Carries what is sent; one can serve all stores.
@@ -19,19 +22,21 @@ public final class S3Files: BackupFiles {
     /// - Throws: ``BackupError/Code/refused`` where the place cannot be one.
     public convenience init(
         _ place: S3Place, environment: [String: String], over connection: any StoreConnection,
-        disk: any Disk = RealDisk(), clock: any WallClock = SystemClock()
+        disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(), readSecret: ReadSecret? = nil
     ) throws(BackupError) {
         try self.init(
-            place, environment: environment, over: connection, disk: disk, clock: clock, limits: StoreLimits()
+            place, environment: environment, over: connection, disk: disk, clock: clock, limits: StoreLimits(),
+            readSecret: readSecret
         ) { wait in usleep(UInt32(clamping: wait.nanoseconds / 1000)) }
     }
 
     init(
         _ place: S3Place, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
-        clock: any WallClock, limits: StoreLimits, pause: @escaping @Sendable (Duration) -> Void
+        clock: any WallClock, limits: StoreLimits, readSecret: ReadSecret? = nil, pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
         self.client = try StoreClient(
-            place, environment: environment, over: connection, disk: disk, clock: clock, limits: limits, pause: pause)
+            place, environment: environment, over: connection, disk: disk, clock: clock, limits: limits, readSecret: readSecret,
+            pause: pause)
         self.conditions = StoreConditions(self.client)
     }
 

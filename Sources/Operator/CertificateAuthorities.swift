@@ -55,6 +55,9 @@ public protocol CertificateAuthorities: CertificateReader {
     func remove(_ id: String, of cluster: EtcdCluster) async throws(ActionError)
     /// Forgets all authorities of a cluster whose data is gone.
     func removeAll(of cluster: EtcdCluster) async throws(ActionError)
+    /// Reconciles what the controller keeps of a cluster with a copy that outlives the controller, if there is one.
+    /// - Throws: Only if the controller has nothing and the copy cannot be read: then nothing is known.
+    func synchronize(_ cluster: EtcdCluster) async throws(ActionError)
 
     /// Certificates for a member, by the authority that signs.
     func issue(
@@ -73,7 +76,12 @@ public protocol CertificateAuthorities: CertificateReader {
     func keepRootPassword(of cluster: EtcdCluster) async throws(ActionError) -> String
 }
 
+/// After a cluster's name, the name of the Secret with its CAs and former root passwords.
+public let keysSecretSuffix = "-quorate-keys"
+
 extension CertificateAuthorities {
+    public func synchronize(_ cluster: EtcdCluster) async throws(ActionError) {}
+
     public func keepRootPassword(of cluster: EtcdCluster) async throws(ActionError) -> String {
         try await self.rootPasswords(of: cluster).wanted.get()
     }

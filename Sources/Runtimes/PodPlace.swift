@@ -20,6 +20,11 @@ public struct PodPlace: Sendable, Hashable, Codable {
     public var tolerations: String?
     public var nodeSelector: String?
     public var imagePullSecrets: String?
+    public var securityContext: String?
+    public var priorityClassName: String?
+    public var serviceAccountName: String?
+    /// The names of the Secrets with certificates that pods mount; nil for none.
+    public var certificateSecrets: [String]?
     /// Of the pods, beside our own.
     public var labels: [String: String] = [:]
     public var annotations: [String: String] = [:]
@@ -31,4 +36,26 @@ public struct PodPlace: Sendable, Hashable, Codable {
         self.image = image
         self.storageSize = storageSize
     }
+}
+
+/// One key of a Secret, named by the path at which members' pods have it. The controller reads it from the API server.
+public struct SecretFile: Sendable, Hashable {
+    public static let root = "/var/run/quorate/secrets"
+
+    public var namespace: String
+    public var name: String
+    public var key: String
+
+    /// Nil for any other path.
+    public init?(path: String) {
+        guard path.hasPrefix("\(Self.root)/") else { return nil }
+        let parts = path.dropFirst(Self.root.count).split(separator: "/").map(String.init)
+        guard parts.count == 3 else { return nil }
+        self.namespace = parts[0]
+        self.name = parts[1]
+        self.key = parts[2]
+    }
+
+    /// Where a Secret is mounted.
+    public static func directory(of name: String, in namespace: String) -> String { "\(self.root)/\(namespace)/\(name)" }
 }

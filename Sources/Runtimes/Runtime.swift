@@ -278,6 +278,8 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var isTakenOver: Bool?
     /// Whether another pod is asked for by now than the one that it runs in: a restart makes that. Nil where it is in none.
     public var isPodOutdated: Bool?
+    /// Whether its pod has no owner any more, as after `kubectl delete --cascade=orphan`. Nil where it is in none.
+    public var isOrphaned: Bool?
     /// See ``FoundProcess/clients``.
     public var clients: [String]?
     /// Looked at every 15 seconds by the controller that leads; nil for others, and from agents of earlier versions.

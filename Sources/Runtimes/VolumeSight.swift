@@ -4,8 +4,23 @@ public struct VolumeSight: Sendable, Hashable {
     public var waiting: [WaitingClaim] = []
     /// The storage classes of the claims, by name; nil while they are not known.
     public var classes: [VolumeClass]?
+    /// The volumes of the controller's own pod; nil where it runs in none.
+    public var controllerMounts: Mounts?
 
     public init() {}
+}
+
+/// The volumes of a container.
+public struct Mounts: Sendable, Hashable {
+    /// Whether each outlives the pod, by its mount path.
+    private let durability: [String: Bool]
+
+    public init(_ durability: [String: Bool]) { self.durability = durability }
+
+    /// Whether what is written at an absolute path outlives the pod.
+    public func isDurable(_ path: String) -> Bool {
+        self.durability.filter { "\(path)/".hasPrefix("\($0.key)/") }.max { $0.key.count < $1.key.count }?.value ?? false
+    }
 }
 
 /// A claim that a person has to do something about.

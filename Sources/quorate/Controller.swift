@@ -30,8 +30,9 @@ enum Controller {
         let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
         let hosts = self.hosts(options, machines, memory.client, disk, clock, log)
         let authorities = ClusterAuthorities(
-            store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: home?.readSecret)
-        let pods = await home?.pods(options, store: memory.client, issuer: machines, authorities: authorities, disk: disk)
+            store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: home?.readSecret,
+            keysSecret: home.map { KeysSecret(client: $0.client) })
+        let pods = home?.pods(options, store: memory.client, issuer: machines, authorities: authorities, disk: disk)
         let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
         let stores = OpenStores.shared
         // Reads the members' data on all machines, and what is in backup stores.
@@ -230,7 +231,8 @@ enum Controller {
 
         /// Why the controller is not ready; empty where it is.
         func obstacles(to controller: ClusterController) -> [Obstacle] {
-            Obstacle.all(
+            if let kubernetes, !kubernetes.held.isOpen, kubernetes.isStandby() { return [] }
+            return Obstacle.all(
                 holdsLease: self.kubernetes?.held.isOpen, storeProblem: self.client.problem, isAlone: self.isAlone,
                 standing: controller.standing)
         }

@@ -38,6 +38,7 @@ struct Maker {
         store.prefix = self.maybe { $0.pick(["", "default/orders", "A_b.c"]) }
         store.region = self.maybe { $0.pick(["auto", "eu-central-1"]) }
         store.credentialsFile = self.maybe { $0.path() }
+        if store.credentialsFile == nil { store.credentialsSecret = self.maybe { SecretNameSpec(name: $0.label()) } }
         store.addressing = self.maybe { $0.pick(S3Addressing.allCases) }
         store.caFile = self.maybe { $0.path() }
         return store
@@ -126,6 +127,9 @@ struct Maker {
         pods.topologySpreadConstraints = self.maybe { _ in whole.topologySpreadConstraints } ?? nil
         pods.tolerations = self.maybe { _ in whole.tolerations } ?? nil
         pods.imagePullSecrets = self.maybe { _ in whole.imagePullSecrets } ?? nil
+        pods.securityContext = self.maybe { _ in whole.securityContext } ?? nil
+        pods.priorityClassName = self.maybe { $0.label() }
+        pods.serviceAccountName = self.maybe { $0.label() }
         for _ in 0..<2 { pods.nodeSelector[self.pick(["a", "example.com/x_y"])] = self.pick(["", "true"]) }
         for _ in 0..<2 { pods.labels[self.pick(["a", "b.c"])] = self.pick(["", "v"]) }
         for _ in 0..<2 { pods.annotations[self.pick(["a", "b.c"])] = self.text() }
@@ -158,8 +162,9 @@ struct Maker {
             tls.allowClearText = make.pick([true, false])
             tls.certificateLifetime = make.pick([.seconds(30), .seconds(3600)])
             tls.authorityLifetime = make.pick([.seconds(18_000), .seconds(87_600 * 3_600)])
-            tls.client = make.maybe { $0.certificateFiles() }
-            tls.peer = make.maybe { $0.certificateFiles() }
+            let secret = CertificateFiles(secret: SecretNameSpec(name: make.label()))
+            tls.client = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
+            tls.peer = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
             return tls
         }
         spec.auth = self.maybe { AuthSpec(rootPasswordFile: $0.path()) }
@@ -186,6 +191,7 @@ struct Maker {
                 $0.pick(["UTC", "Europe/Berlin", "Etc/GMT+3", "America/Argentina/Salta"])
             }
             backup.supersedes = make.maybe { $0.pick(["0f3d", "7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77"]) }
+            backup.sharedWith = make.list { $0.label() }
             backup.suspend = make.pick([true, false])
             backup.archive = make.maybe { make in
                 var archive = ArchiveSpec()

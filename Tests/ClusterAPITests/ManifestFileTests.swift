@@ -6,7 +6,9 @@ import YAML
 /// The files beside the sources say what the sources say.
 @Suite struct ManifestFileTests {
     /// With `UPDATE=1` in the environment the files are written instead.
-    @Test(arguments: CustomResourceDefinitions.all + Installation.files(version: Self.version))
+    @Test(
+        arguments: CustomResourceDefinitions.all + Installation.files(version: Self.version)
+            + Installation.chartFiles(version: Self.version))
     func filesAreInStep(file: CustomResourceDefinitions.File) throws {
         let name = "manifests/\(file.name)"
         if unsafe getenv("UPDATE") != nil { try Repository.write(Array(file.text.utf8), to: name) }
@@ -73,7 +75,8 @@ import YAML
     /// which take that of machines, have their own, and so has a running cluster, which takes that of a snapshot.
     @Test func theFullestIsFull() throws {
         let others = [
-            "s3": ["spec.backup.store.s3."], "kubernetes": ["spec.runtime.kubernetes.", "spec.auth.rootPasswordSecret."],
+            "s3": ["spec.backup.store.s3."],
+            "kubernetes": ["spec.runtime.kubernetes.", "spec.auth.rootPasswordSecret.", "spec.tls.", "spec.backup."],
             "adopt": ["spec.bootstrap.adopt."], "adopt-on-kubernetes": ["spec.bootstrap.adopt."],
         ]
         let files = ["fullest", "s3", "kubernetes", "adopt", "adopt-on-kubernetes"]
@@ -88,7 +91,9 @@ import YAML
         let targets = all.filter { $0.hasPrefix("spec.bootstrap.restore.target.") }
         #expect(targets.count == 4 && targets.intersection(shown).count == 1)
         // What stands there as in a pod is Kubernetes' own: one use of it is enough.
-        let parts = ["affinity", "topologySpreadConstraints", "tolerations"].map { "spec.runtime.kubernetes.\($0)" }
+        let parts = ["affinity", "topologySpreadConstraints", "tolerations", "securityContext"].map {
+            "spec.runtime.kubernetes.\($0)"
+        }
         #expect(parts.allSatisfy { part in shown.contains { $0.hasPrefix(part) } })
         let ofPods = all.filter { field in parts.contains { field.hasPrefix($0) } }
         // Refused there: an authority needs no other.
@@ -128,6 +133,13 @@ import YAML
         let all = Set((CustomResourceDefinitions.all + Installation.files(version: "1.2.3")).map { "manifests/\($0.name)" })
         #expect(named.allSatisfy { all.contains(String($0)) }, "\(named)")
         #expect(file.name != "namespaced.yaml" || named.count == 6)
+    }
+
+    @Test(arguments: ["alerts.yaml", "grafana.json"])
+    func theChartHasCopies(name: String) throws {
+        let (original, copy) = (try Repository.read("manifests/\(name)"), "manifests/chart/files/\(name)")
+        if unsafe getenv("UPDATE") != nil { try Repository.write(original, to: copy) }
+        #expect(try Repository.read(copy) == original, "run again with UPDATE=1")
     }
 
     @Test func theUnitLetsMembersLive() throws {

@@ -47,6 +47,12 @@ extension FakeKubernetes {
         _ = self.ask("DELETE", kind.path(namespace: namespace, name: name))
     }
 
+    /// - Parameter propagation: `Foreground` or `Orphan`.
+    public func delete(_ kind: KubernetesKind, _ namespace: String?, _ name: String, propagation: String) {
+        _ = self.ask(
+            "DELETE", kind.path(namespace: namespace, name: name), .mapping(["propagationPolicy": .string(propagation)]))
+    }
+
     /// Installs `CustomResourceDefinition`s, as ``Manifests/definitions()`` has them: their kinds are there from now on.
     public func install(_ definitions: [Node]) {
         for definition in definitions { self.create(Self.definition, definition) }

@@ -4,7 +4,7 @@ public import YAML
 /// The definitions that `manifests/` has.
 public enum Manifests {
     /// This file is `Tests/FakeKubernetes/Manifests.swift`.
-    private static let directory =
+    public static let directory =
         #filePath.split(separator: "/").dropLast(3).reduce(into: "") { $0 += "/\($1)" } + "/manifests"
 
     /// The `CustomResourceDefinition`s of all kinds of `quorate.dev`, by file name.

@@ -53,6 +53,29 @@ struct LeaseTests {
         }
     }
 
+    @Test("A standby hears of the leader only when that has renewed the lease")
+    func standby() async throws {
+        let server = FakeKubernetes(clock: self.clock)
+        let (terms, heard) = (Told<Term>(), Told<Duration>())
+        let leader = self.contend(server, "a", terms)
+        _ = await terms.stream.first { _ in true }
+        let (clock, start) = (self.clock, self.clock.uptime())
+        let lease = KubernetesLease(
+            KubernetesClient(server, clock: clock), namespace: "quorate-system", name: "quorate", identity: "b", clock: clock,
+            log: { _ in })
+        let standby = Task { await lease.run(after: { 0 }, onOtherLeader: { heard.tell.yield(clock.uptime()) }, { _, _ in }) }
+        for _ in 0..<2 {
+            // The leader's renewal and deadline, and the standby's next look.
+            try await clock.waitForSleepers(3)
+            clock.advance(by: .seconds(2))
+        }
+        #expect(try #require(await heard.stream.first { _ in true }) > start)
+        for task in [standby, leader] {
+            task.cancel()
+            await task.value
+        }
+    }
+
     @Test("A leader renews the lease, and leads on")
     func renewals() async throws {
         let server = FakeKubernetes(clock: self.clock)

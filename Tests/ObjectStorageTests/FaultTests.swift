@@ -288,6 +288,15 @@ import Testing
         #expect(error?.code == .denied && error?.message.contains("~/keys: there is no HOME") == true)
     }
 
+    @Test("The keys of a Secret are used, with or without a newline, and those of the environment never stand in")
+    func secret() throws {
+        let keys = ["AWS_ACCESS_KEY_ID": "test\n", "AWS_SECRET_ACCESS_KEY": "testsecret"]
+        #expect(try self.store.files(environment: [:], secret: keys).list("") == [])
+        let files = try self.store.files(secret: ["other": "key"])
+        let error = trouble { () throws(BackupError) in _ = try files.list("") }
+        #expect(error?.code == .denied && error?.message.contains("the Secret shop/keys needs AWS_ACCESS_KEY_ID") == true)
+    }
+
     @Test func noCredentials() throws {
         let files = try self.store.files(environment: [:])
         let error = trouble { () throws(BackupError) in _ = try files.list("") }

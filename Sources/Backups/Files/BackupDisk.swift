@@ -10,7 +10,7 @@ internal import Synchronization
 /// how many it is read.
 public struct BackupDisk: Disk {
     private let disk: any Disk
-    private let stores: any BackupStores
+    private var stores: any BackupStores
     private let fetched: FetchedFiles
     private var listings: Listings?
     /// Whether files are opened as they were listed, without another look.
@@ -33,6 +33,13 @@ public struct BackupDisk: Disk {
         var disk = self
         disk.listings = Listings()
         disk.opensListed = true
+        return disk
+    }
+
+    /// See ``BackupStores/reading(bucketOf:)``.
+    public func reading(bucketOf place: S3Place) -> BackupDisk {
+        var disk = self
+        disk.stores = self.stores.reading(bucketOf: place)
         return disk
     }
 

@@ -184,6 +184,8 @@ public struct S3Place: Sendable, Hashable {
     public var region: String
     /// A file in the form of `~/.aws/credentials`; nil for the usual variables of the environment, and then that file.
     public var credentialsFile: String?
+    /// In place of `credentialsFile`.
+    public var credentialsSecret: SecretName?
     /// Nil for what suits the endpoint.
     public var addressing: Addressing?
     /// PEM. Nil for the authorities that the system trusts.
@@ -206,10 +208,29 @@ public struct S3Place: Sendable, Hashable {
     public var uri: String { self.prefix.isEmpty ? "s3://\(self.bucket)" : "s3://\(self.bucket)/\(self.prefix)" }
 }
 
+/// A Secret in Kubernetes.
+public struct SecretName: Sendable, Hashable, CustomStringConvertible {
+    public var namespace: String
+    public var name: String
+
+    public init(namespace: String, name: String) {
+        self.namespace = namespace
+        self.name = name
+    }
+
+    public var description: String { "the Secret \(self.namespace)/\(self.name)" }
+}
+
 /// Opens stores. One for the whole program, so that each store has one client.
 public protocol BackupStores: Sendable {
     func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles
     /// The store that a URI such as `s3://bucket/prefix/x.snapshot` points into: one that was opened before, else one that the
     /// environment describes. With the file's name in it.
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String)
+    /// The same stores, but the whole bucket of `place` is read with its endpoint and its keys.
+    func reading(bucketOf place: S3Place) -> any BackupStores
+}
+
+extension BackupStores {
+    public func reading(bucketOf place: S3Place) -> any BackupStores { self }
 }

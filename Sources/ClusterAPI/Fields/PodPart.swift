@@ -129,7 +129,7 @@ enum PodSchema {
 }
 
 /// An amount as Kubernetes writes it, in billionths: `500m` of a processor, `10Gi`.
-struct ResourceAmount: Comparable {
+public struct ResourceAmount: Comparable, Sendable {
     static let pattern = "^[0-9]+([.][0-9]+)?(n|u|m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei|[eE][0-9]{1,2})?$"
 
     let billionths: Int128
@@ -142,7 +142,7 @@ struct ResourceAmount: Comparable {
     ]
 
     /// Nil where it is none, or too large for any machine.
-    init?(_ text: String) {
+    public init?(_ text: String) {
         let bytes = Array(text.utf8)
         let number = bytes.prefix { (0x30...0x39).contains($0) || $0 == 0x2E }
         let unit = String(decoding: bytes.dropFirst(number.count), as: UTF8.self)
@@ -162,5 +162,5 @@ struct ResourceAmount: Comparable {
         self.billionths = scaled / divisor + (scaled % divisor == 0 ? 0 : 1)
     }
 
-    static func < (left: ResourceAmount, right: ResourceAmount) -> Bool { left.billionths < right.billionths }
+    public static func < (left: ResourceAmount, right: ResourceAmount) -> Bool { left.billionths < right.billionths }
 }

@@ -49,7 +49,7 @@ extension SecretNameSpec: Fielded {
     static var blank: SecretNameSpec { SecretNameSpec(name: "") }
 
     mutating func fields(_ list: inout Fields) {
-        list.field("name", &self.name, .text, "The name of a Secret in the cluster's namespace.", .required)
+        list.field("name", &self.name, .objectName, "The name of a Secret in the cluster's namespace.", .required)
     }
 }
 

@@ -236,6 +236,9 @@ extension BackupSpec: Fielded {
             "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take "
                 + "over the store; the earlier backups are kept.")
         list.field(
+            "sharedWith", &self.sharedWith, .list(of: .objectName),
+            "On Kubernetes, other namespaces that may restore these backups.", isOmitted: self.sharedWith.isEmpty)
+        list.field(
             "schedule", &self.schedule, .cron, "When snapshots are taken: cron, five fields; on demand only when left out.")
         list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")

@@ -24,6 +24,12 @@ extension KubernetesRuntimeSpec: Fielded {
         list.field(
             "imagePullSecrets", &self.imagePullSecrets, .part(PodSchema.imagePullSecrets), Self.note(PodSchema.imagePullSecrets)
         )
+        list.field("priorityClassName", &self.priorityClassName, .objectName, "The PriorityClass of members' pods.")
+        list.field(
+            "serviceAccountName", &self.serviceAccountName, .objectName,
+            "The ServiceAccount of members' pods. Its token is not mounted.")
+        list.field(
+            "securityContext", &self.securityContext, .part(PodSchema.securityContext), Self.note(PodSchema.securityContext))
         list.field(
             "labels", &self.labels, .map(of: .labelValue, key: labelKeyComplaint),
             "Labels of pods, beside the controller's own.", isOmitted: self.labels.isEmpty)
@@ -95,11 +101,14 @@ extension Format where Value == String {
         }
     }
 
-    fileprivate static var storageClass: Format {
+    fileprivate static var storageClass: Format { self.name(of: "a storage class") }
+    static var objectName: Format { self.name(of: "a Kubernetes object: lower-case letters, digits, - and .") }
+
+    private static func name(of kind: String) -> Format {
         .text(schema: ["pattern": "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$", "maxLength": 253]) { text in
             let labels = text.split(separator: ".", omittingEmptySubsequences: false)
             return text.utf8.count <= 253 && labels.allSatisfy { isLabel($0, isLowercase: true) }
-                ? nil : "must be the name of a storage class"
+                ? nil : "must be the name of \(kind)"
         }
     }
 }

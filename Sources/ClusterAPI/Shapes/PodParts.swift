@@ -28,6 +28,28 @@ extension PodSchema {
         "Secrets of the cluster's namespace with which its image is pulled.",
         of: object("One of them.", required: ["name"], ["name": text("The name of the Secret.")]))
 
+    static let securityContext = object(
+        "The security context of members' pods. Each field replaces its default, which meets the restricted profile.",
+        [
+            "runAsUser": number("The user ID of the container.", 0...0x7FFF_FFFF),
+            "runAsGroup": number("The group ID of the container.", 0...0x7FFF_FFFF),
+            "fsGroup": number("The group that owns the files on the volume.", 0...0x7FFF_FFFF),
+            "fsGroupChangePolicy": text("When the volume's owner is changed.", oneOf: ["OnRootMismatch", "Always"]),
+            "supplementalGroups": list("Further groups of the container.", of: number("A group ID.", 0...0x7FFF_FFFF)),
+            "seLinuxOptions": object(
+                "The SELinux context of the container.",
+                [
+                    "user": text("The SELinux user label."), "role": text("The SELinux role label."),
+                    "type": text("The SELinux type label."), "level": text("The SELinux level label."),
+                ]),
+            "seccompProfile": object(
+                "The seccomp profile of the container.", required: ["type"],
+                [
+                    "type": text("The kind of profile.", oneOf: ["RuntimeDefault", "Localhost", "Unconfined"]),
+                    "localhostProfile": text("The profile's file on the node, for Localhost."),
+                ]),
+        ])
+
     static let topologySpreadConstraints = list(
         "How members are spread over zones, nodes and so on, in place of the rule that prefers other zones.",
         of: object(

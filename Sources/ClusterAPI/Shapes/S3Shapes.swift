@@ -14,6 +14,13 @@ extension S3StoreSpec: Fielded {
             "credentialsFile", &self.credentialsFile, .path,
             "Keys, as in ~/.aws/credentials; those of the controller's environment when left out.")
         list.field(
+            "credentialsSecret", &self.credentialsSecret, .object,
+            "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, used in place of the operator's keys.")
+        list.rule(
+            "credentialsSecret", "credentialsFile",
+            message: self.credentialsSecret != nil && self.credentialsFile != nil
+                ? "give either credentialsSecret or credentialsFile" : nil)
+        list.field(
             "addressing", &self.addressing, .choice,
             "Where requests name the bucket: Path or Host; Host for AWS and Path for others when left out.")
         list.field(

@@ -19,13 +19,24 @@ extension TLSSpec: Fielded {
             message: self.authorityLifetime < self.certificateLifetime * 5
                 ? "authorityLifetime must be at least 5 times certificateLifetime, \((self.certificateLifetime * 5).text)" : nil
         )
-        list.field(
-            "client", &self.client, .object, "What members show clients, and whom they let in; issued when left out.")
-        list.field("peer", &self.peer, .object, "What members show each other; issued when left out.")
+        Self.certificate("client", &self.client, "What members show clients, and whom they let in", &list)
+        Self.certificate("peer", &self.peer, "What members show each other", &list)
         list.warning(
             "client", message: self.client.map { $0.caFile == nil } ?? false ? "without caFile every client is let in" : nil)
         list.warning(
             "peer", message: self.peer.map { $0.caFile == nil } ?? false ? "without caFile anybody can join as a member" : nil)
+    }
+
+    /// A certificate is given by one of two fields: `NAME` for files, `NAMESecret` for a Secret.
+    private static func certificate(_ name: String, _ value: inout CertificateFiles?, _ note: String, _ list: inout Fields) {
+        var secret = value?.secret
+        var files = secret == nil ? value : nil
+        list.field(name, &files, .object, "\(note); issued when left out.")
+        list.field(
+            "\(name)Secret", &secret, .object,
+            "On Kubernetes, in place of \(name): a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it.")
+        list.rule("\(name)Secret", name, message: files != nil && secret != nil ? "give either \(name) or \(name)Secret" : nil)
+        value = secret.map { CertificateFiles(secret: $0) } ?? files
     }
 }
 

@@ -49,6 +49,9 @@ struct FedObject<Object: AdmittedResource> {
         if keepsStatus, let same { self.object?.status = same.status }
     }
 
+    /// Follows no spec at all, since the one to fall back on is refused too.
+    mutating func dropObject() { self.object = nil }
+
     // MARK: Reading
 
     /// The document without what the store has no use for.
@@ -164,7 +167,7 @@ extension FedObject {
         let wants = self.object.map(Self.mustWait) ?? false
         // One that is being deleted takes no finalizer any more, and keeps the one it has until the controller is done. So does
         // one with a status: it was accepted once.
-        let isNew = self.object == nil && document["status"]?.mapping?.isEmpty ?? true
+        let isNew = self.object == nil && !document.hasStatus
         guard has != wants, isNew || self.object != nil && !isGoing else { return nil }
         return present.filter { $0 != membersFinalizer } + (wants ? [membersFinalizer] : [])
     }
@@ -210,6 +213,8 @@ extension Node {
         return .mapping(mapping)
     }
 
+    /// Whether an operator has written one. Before that, the definition's default has only `observedGeneration`.
+    var hasStatus: Bool { self["status"]?.mapping?.keys.contains { $0 != "observedGeneration" } == true }
     var finalizers: [String] { (self["metadata"]?["finalizers"]?.sequence ?? []).compactMap(\.string) }
     var version: String { self["metadata"]?["resourceVersion"]?.string ?? "" }
     var uid: String { self["metadata"]?["uid"]?.string ?? "" }

@@ -60,7 +60,7 @@ struct ObjectPush {
 
     /// Whether a status is worth a request. Figures go with the next change, or after a while; time alone is no news.
     private static func isNews(_ after: some AdmittedResource, since document: Node, isFresh: Bool) -> Bool {
-        guard let after = after as? EtcdCluster, let status = document["status"] else { return true }
+        guard let after = after as? EtcdCluster, document.hasStatus, let status = document["status"] else { return true }
         let plain = after.document.setting("status", status)
         guard var before = try? EtcdCluster(document: plain, file: "").status else { return true }
         if before.withoutFigures != after.status.withoutFigures { return true }

@@ -35,7 +35,10 @@ extension PushedStore {
             }
             if fed.object == nil, let refusal = fed.refusal { document = try await self.refuse(type, document, refusal, key) }
             self.note(document, key, isTold: isTold)
-            if let object = fed.object { try await self.write(key, object.storedBytes()) }
+            if let object = fed.object {
+                try await self.claimLocations(of: object)
+                try await self.write(key, object.storedBytes())
+            }
             if let refusal = fed.refusal, refusal != existing?.metadata.annotations[SpecRefusal.annotation] {
                 await self.tell(.warning, "SpecRefused", refusal, type, document)
             }
@@ -69,15 +72,29 @@ extension PushedStore {
         let keepsStatus = self.state.withLock { state in
             state.known[key].map { $0.document["status"] == document["status"] && !state.behind.contains(key) } ?? false
         }
-        let fed = FedObject(document, existing: existing, keepsStatus: keepsStatus)
-        guard let object = fed.object, fed.refusal == nil, object.spec != existing?.spec,
-            AcceptedSpec(of: document)?.spec != object.document["spec"]
-        else { return fed }
+        var fed = FedObject(document, existing: existing, keepsStatus: keepsStatus)
+        if let object = fed.object, fed.refusal == nil {
+            var errors = try await self.refusedLocations(of: object, was: existing, in: document)
+            if errors.isEmpty { errors = try await self.collisions(of: object, was: existing, in: document) }
+            guard !errors.isEmpty else { return fed }
+            fed = FedObject(document, existing: existing, keepsStatus: keepsStatus, errors: SpecErrors(errors: errors))
+        }
+        // The spec that was accepted before comes from an annotation, which the object's owner can write.
+        if let former = fed.object, try await !self.refusedLocations(of: former, was: existing, in: document).isEmpty {
+            fed.dropObject()
+        }
+        return fed
+    }
+
+    private func collisions<Object: AdmittedResource>(
+        of object: Object, was existing: Object?, in document: Node
+    ) async throws(EtcdError) -> [SpecError] {
+        guard object.spec != existing?.spec, AcceptedSpec(of: document)?.spec != object.document["spec"] else { return [] }
         do {
             try await ObjectReader(self.store).checkPlaces(of: object, was: existing)
-            return fed
+            return []
         } catch AdmissionError.invalid(let errors) {
-            return FedObject(document, existing: existing, keepsStatus: keepsStatus, errors: errors)
+            return errors.errors
         } catch { throw EtcdError(.unavailable, "\(error)") }
     }
 
@@ -185,16 +202,21 @@ extension AdmittedResource {
             guard !conditions.contains(where: { $0["message"]?.string == refusal }) else { return nil }
             let generation = document["metadata"]?["generation"]?.int.map { Int64(clamping: $0) } ?? 0
             var cluster = EtcdCluster(metadata: ObjectMeta(name: "refused"), spec: EtcdClusterSpec())
-            cluster.status.conditions = [
+            let values: [(String, Condition.Status)] = [("Synced", .false), ("Ready", .false), ("Stalled", .true)]
+            cluster.status.observedGeneration = generation
+            cluster.status.conditions = values.map { type, status in
                 Condition(
-                    type: "Synced", status: .false, reason: reason, message: refusal, observedGeneration: generation,
+                    type: type, status: status, reason: reason, message: refusal, observedGeneration: generation,
                     lastTransitionTime: now)
-            ]
+            }
             let status = cluster.document["status"]
-            guard let present, present.mapping?.isEmpty == false else { return status }
+            guard document.hasStatus else { return status }
             // It may have run before, and what is known of it is still needed.
-            let others = conditions.filter { $0["type"]?.string != "Synced" }
-            return .mapping(["conditions": .sequence(others + (status?["conditions"]?.sequence ?? []))])
+            let others = conditions.filter { condition in !values.contains { $0.0 == condition["type"]?.string } }
+            return .mapping([
+                "conditions": .sequence(others + (status?["conditions"]?.sequence ?? [])),
+                "observedGeneration": status?["observedGeneration"] ?? .null,
+            ])
         }
         guard [nil, "", "Pending"].contains(present?["phase"]?.string) else { return nil }
         let metadata = ObjectMeta(name: "refused")

@@ -153,6 +153,7 @@ extension PushedStore {
     private func receive(
         _ document: Node, of type: any AdmittedResource.Type, isGone: Bool, isListed: Bool = false
     ) async {
+        guard self.isSelected(document["metadata"]?["namespace"]?.string ?? "") else { return }
         let key = Self.key(document, type)
         await self.turns.hold([key]) {
             let isNews = self.state.withLock { state -> Bool? in

@@ -3,7 +3,7 @@ public import EtcdAPI
 internal import EtcdWire
 public import Kubernetes
 public import Logging
-internal import Operator
+public import Operator
 public import Platform
 internal import Reconcile
 internal import Synchronization
@@ -55,6 +55,10 @@ public final class PushedStore: Sendable {
     let store: any StoreClient
     let namespace: String
     private let watched: String?
+    /// The namespaces whose objects count, among all that are watched; empty for all of them.
+    let selected: Set<String>
+    /// Nil where every namespace may name any location.
+    let policy: LocationPolicy?
     let client: KubernetesClient
     let records: SecretRecords
     let events: KubernetesEvents
@@ -68,8 +72,10 @@ public final class PushedStore: Sendable {
     ///   - watched: The one namespace whose objects count; nil for all that may be read.
     public init(
         _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
-        clock: any WallClock, log: Logger
+        selected: Set<String> = [], policy: LocationPolicy? = nil, clock: any WallClock, log: Logger
     ) {
+        self.selected = selected
+        self.policy = policy
         self.store = store
         self.client = client
         self.clock = clock
@@ -86,6 +92,8 @@ public final class PushedStore: Sendable {
         state.scope = self.watched
         return state
     }
+
+    func isSelected(_ namespace: String) -> Bool { self.selected.isEmpty || self.selected.contains(namespace) }
 
     // MARK: Transactions
 
@@ -154,6 +162,12 @@ public final class PushedStore: Sendable {
         guard let (type, path) = write.object, !self.state.withLock({ $0.ghosts.contains(write.key) }) else {
             try await self.keep(write.key, write.value)
             return .done(write.value)
+        }
+        guard self.isSelected(path.namespace) else {
+            throw EtcdError(.failedPrecondition, "this operator does not watch the namespace \(path.namespace)")
+        }
+        if self.policy != nil, type == EtcdCluster.self, let cluster = write.value.flatMap({ try? EtcdCluster(json: $0) }) {
+            try await self.claimLocations(of: cluster)
         }
         do throws(KubernetesError) {
             return try await self.push(type, path, write)
@@ -236,7 +250,7 @@ public final class PushedStore: Sendable {
             }
             guard error.code == .unavailable,
                 let found = try await self.client.get(kind, metadata.namespace, metadata.name),
-                found.mergePatch(to: found.merged(with: wanted)) == nil, found["status"] == nil
+                found.mergePatch(to: found.merged(with: wanted)) == nil, !found.hasStatus
             else { throw error }
             // The answer was lost, and not the request.
             document = found

@@ -25,7 +25,8 @@ final class StoreClient: Sendable {
 
     init(
         _ place: S3Place, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
-        clock: any WallClock, limits: StoreLimits, pause: @escaping @Sendable (Duration) -> Void
+        clock: any WallClock, limits: StoreLimits, readSecret: S3Files.ReadSecret? = nil,
+        pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
         let named = [place.region, environment["AWS_REGION"] ?? "", environment["AWS_DEFAULT_REGION"] ?? ""].first {
             !$0.isEmpty
@@ -39,7 +40,7 @@ final class StoreClient: Sendable {
         self.clock = clock
         self.limits = limits
         self.pause = pause
-        self.identity = StoreIdentity(place, environment: environment, disk: disk)
+        self.identity = StoreIdentity(place, environment: environment, disk: disk, readSecret: readSecret)
         self.environment = environment
         self.connection = connection
         var random = SystemRandomNumberGenerator()

@@ -7,6 +7,7 @@ final class StoreIdentity: Sendable {
     private let place: S3Place
     private let environment: [String: String]
     private let disk: any Disk
+    private let readSecret: S3Files.ReadSecret?
     private let state = Mutex(State())
 
     private struct State: Sendable {
@@ -19,7 +20,8 @@ final class StoreIdentity: Sendable {
         var file: FileInfo?
     }
 
-    init(_ place: S3Place, environment: [String: String], disk: any Disk) {
+    init(_ place: S3Place, environment: [String: String], disk: any Disk, readSecret: S3Files.ReadSecret? = nil) {
+        self.readSecret = readSecret
         self.place = place
         self.environment = environment
         self.disk = disk
@@ -43,6 +45,7 @@ final class StoreIdentity: Sendable {
 
     /// What the spec names, else the environment, else the user's own file. Nothing is asked for them on the network.
     private func readCredentials() throws(BackupError) -> (Credentials, source: String) {
+        if let secret = self.place.credentialsSecret { return (try self.readCredentials(secret), "\(secret)") }
         if let file = self.place.credentialsFile {
             let path = try self.expanded(file, .denied)
             return (try self.readCredentials(path), path)
@@ -58,6 +61,18 @@ final class StoreIdentity: Sendable {
             "\(self.place.uri): no credentials: name a credentialsFile in the spec, or set AWS_ACCESS_KEY_ID and "
                 + "AWS_SECRET_ACCESS_KEY"
         )
+    }
+
+    private func readCredentials(_ secret: SecretName) throws(BackupError) -> Credentials {
+        guard let readSecret else {
+            throw BackupError(.denied, "\(self.place.uri): only the operator in Kubernetes reads credentialsSecret")
+        }
+        // A value that was made with `echo` ends in a newline.
+        let values = try readSecret(secret).mapValues { $0.filter { !$0.isWhitespace } }
+        guard let credentials = Credentials(environment: values) else {
+            throw BackupError(.denied, "\(self.place.uri): \(secret) needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+        }
+        return credentials
     }
 
     private func readCredentials(_ file: String) throws(BackupError) -> Credentials {

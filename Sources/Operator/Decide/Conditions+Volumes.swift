@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterAPI
 internal import Runtimes
 
@@ -20,6 +21,14 @@ extension Draft {
     fileprivate var knowsStorageClasses: Bool { self.input.observed.volumes?.classes != nil }
     fileprivate var knownStorageAdvice: Condition? {
         self.cluster.status.conditions.first { $0.type == Self.storageAdvised }
+    }
+
+    /// Why backups would be lost with the operator's pod; nil if they would not.
+    var ephemeralStore: String? {
+        guard case .directory(let path) = Places(self.cluster).backups,
+            self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
+        else { return nil }
+        return "\(path) is not on a persistent volume of the operator, and is lost with its pod"
     }
 
     /// Why claims do not have the size that the spec wants.

@@ -12,6 +12,11 @@ struct Conditions {
     let why: String
 
     func all() -> [Condition] {
+        let details = self.details()
+        return self.summary(of: details) + details
+    }
+
+    private func details() -> [Condition] {
         let updated = self.allMembersUpdated()
         return self.dataLost() + [
             self.available(), self.progressing(updated), self.degraded(), self.quorate(), self.allMembersReady(), updated,
@@ -122,6 +127,10 @@ struct Conditions {
     private func backupReady() -> Condition {
         if let problem = self.draft.ownershipProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
+        }
+        if let problem = self.draft.ephemeralStore, self.draft.spec.backup != nil || self.status.backup.lastSnapshot != nil {
+            let remedy = "Use a bucket, or a directory below ./backups with the operator's claim."
+            return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
         }
         if let problem = self.draft.storeProblem { return self.make("BackupReady", .unknown, problem.reason, problem.message) }
         if let failure = self.status.backup.lastFailure {

@@ -2,6 +2,9 @@ internal import ClusterAPI
 internal import Domain
 internal import Platform
 
+/// The step of a deletion, as the status names it, in which members must still run.
+public let finalSnapshotStep = Operation.Step.snapshot.rawValue
+
 /// The one change in flight. The status stores it as an `OperationStatus`, whose names stay as they are: a controller that
 /// is upgraded in the midst of a change goes on with it.
 struct Operation: Hashable {

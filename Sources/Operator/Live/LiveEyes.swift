@@ -135,7 +135,13 @@ extension LiveHands {
     /// Observes, and keeps in order what it comes by: places and snapshots without a mark get one, and the archive follows what
     /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
+        var unsynchronized: String?
+        do { try await self.authorities.synchronize(cluster) } catch { unsynchronized = error.message }
         var observed = await self.eyes.observe(cluster)
+        if let unsynchronized {
+            observed.authorities = nil
+            observed.authorityFailure = unsynchronized
+        }
         let place = Places(cluster).cluster
         observed.figures = self.figures.look(at: observed.processes, of: place) { self.credentials[$0] }
         await self.keepRecord(of: cluster, observed)

@@ -11,7 +11,7 @@ extension LiveHands {
     /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> TargetResolution {
-        let (disk, name) = (self.disk, "\(self.clock.now().nanoseconds).db")
+        let (disk, name) = (self.disk(for: places), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
             let (database, built) = try await blocking {
@@ -40,11 +40,19 @@ extension LiveHands {
         }
     }
 
+    /// A cluster with keys of its own reads all of its bucket with them, never with the controller's.
+    private func disk(for places: Places) -> any Disk {
+        guard case .s3(let place) = places.backups, place.credentialsSecret != nil, let disk = self.disk as? BackupDisk else {
+            return self.disk
+        }
+        return disk.reading(bucketOf: place)
+    }
+
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
     func restore(
         _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: Places, _ report: @escaping Report
     ) async throws {
-        let disk = self.disk
+        let disk = self.disk(for: places)
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let data = try await blocking {

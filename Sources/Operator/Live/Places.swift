@@ -15,7 +15,7 @@ public struct Places: Sendable, Hashable {
     let comparesKeys: Bool
     /// The cluster that is adopted or was, with absolute paths: its users and its authority stay.
     public let adopted: AdoptSpec?
-    private let base: String
+    let base: String
 
     /// Where the archives of the cluster's log are read: beside the snapshots.
     var archives: String { "\(self.backups.path)/archive" }
@@ -48,6 +48,8 @@ public struct Places: Sendable, Hashable {
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
+        let secrets = [spec.tls?.client, spec.tls?.peer].compactMap { $0?.secret?.name }
+        if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }
         let store = spec.backup?.store
         self.backupDirectory = Self.absolute(
             store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", base)
@@ -61,7 +63,10 @@ public struct Places: Sendable, Hashable {
         auth?.rootPasswordFile.map { Self.absolute($0, self.base) }
     }
 
-    func absolute(_ files: CertificateFiles) -> CertificateFiles { CertificateFiles(files, base: self.base) }
+    func absolute(_ files: CertificateFiles) -> CertificateFiles {
+        CertificateFiles(
+            files, base: files.secret.map { SecretFile.directory(of: $0.name, in: self.cluster.namespace) } ?? self.base)
+    }
 
     /// A path below `base` unless it is absolute, without `.` components.
     static func absolute(_ path: String, _ base: String) -> String {
@@ -128,6 +133,9 @@ extension PodPlace {
         self.tolerations = spec.tolerations?.json
         self.nodeSelector = spec.nodeSelector.isEmpty ? nil : Self.json(spec.nodeSelector)
         self.imagePullSecrets = spec.imagePullSecrets?.json
+        self.securityContext = spec.securityContext?.json
+        self.priorityClassName = spec.priorityClassName
+        self.serviceAccountName = spec.serviceAccountName
         self.labels = spec.labels
         self.annotations = spec.annotations
         self.clientServiceType = spec.clientService.type.rawValue
@@ -149,6 +157,7 @@ extension S3Place {
             credentialsFile: spec.credentialsFile.map { Self.file($0, base) },
             addressing: spec.addressing.map { $0 == .path ? .path : .host },
             caFile: spec.caFile.map { Self.file($0, base) })
+        self.credentialsSecret = spec.credentialsSecret.map { SecretName(namespace: cluster.namespace, name: $0.name) }
     }
 
     /// Whoever reads the files knows what `~/` is.

@@ -37,14 +37,18 @@ final class OpenStores: BackupStores {
         guard parts.count >= 3, parts[0] == "s3:", parts[1].isEmpty, !parts[2].isEmpty else {
             throw BackupError(.refused, "\(uri): expected s3://BUCKET/NAME")
         }
-        // Another part of a bucket that a spec names is reached in the same way.
-        let same = buckets.sorted { $0.key < $1.key }.first { $0.value.bucket == parts[2] }?.value
+        // Another part of a bucket that a spec names is reached in the same way, but not with one namespace's keys.
+        let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {
+            $0.bucket == parts[2] && $0.credentialsSecret == nil
+        }
         var place = same ?? S3Place(bucket: String(parts[2]))
         place.prefix = ""
         return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
     }
 
-    private func client(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
+    func reading(bucketOf place: S3Place) -> any BackupStores { OneBucket(stores: self, place: place) }
+
+    fileprivate func client(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
         if let files = self.state.withLock({ $0.files[place] }) { return files }
         var files = try self.open(place)
         // In a bucket the open end of an archive is in pieces.
@@ -66,9 +70,15 @@ final class OpenStores: BackupStores {
     private static let open: Open = { place throws(BackupError) in
         switch place {
         case .directory(let path): DirectoryFiles(path: path, disk: RealDisk())
-        case .s3(let bucket): try S3Files(bucket, environment: OpenStores.environment, over: HTTPStoreConnection())
+        case .s3(let bucket):
+            try S3Files(
+                bucket, environment: OpenStores.environment, over: HTTPStoreConnection(),
+                readSecret: OpenStores.readSecret.withLock(\.self))
         }
     }
+
+    /// Set by an operator before it opens a store.
+    static let readSecret = Mutex<S3Files.ReadSecret?>(nil)
 
     /// The endpoint that the environment gives buckets without one; empty for AWS.
     static var defaultEndpoint: String {
@@ -82,5 +92,22 @@ final class OpenStores: BackupStores {
             "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "HOME",
         ]
         return names.reduce(into: [:]) { $0[$1] = Terminal.environment($1) }
+    }
+}
+
+/// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.
+private struct OneBucket: BackupStores {
+    let stores: OpenStores
+    let place: S3Place
+
+    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
+
+    func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        var whole = self.place
+        whole.prefix = ""
+        guard let place = [self.place, whole].first(where: { "\(uri)/".hasPrefix("\($0.uri)/") }) else {
+            return try self.stores.files(at: uri)
+        }
+        return (try self.stores.client(of: .s3(place)), String(uri.dropFirst(place.uri.count + 1)))
     }
 }

@@ -24,12 +24,21 @@ final class ClusterAuthorities: CertificateAuthorities {
     private let clock: any WallClock
     /// Nil outside of Kubernetes.
     let readSecret: SecretReader?
+    private let keysSecret: KeysSecret?
+    /// The revision of each cluster's record that matched its Secret, and until when that counts; by the cluster's uid.
+    private let synchronized = Mutex<[String: (revision: Int64, until: Duration)]>([:])
+    /// Secrets with certificates, so that they are read once a minute and not in every turn; by their path.
+    private let mounted = Mutex<[String: (secret: NamedSecret, until: Duration)]>([:])
     private let box = Mutex<SecretBox?>(nil)
     private let issued = Mutex<[String: Issued]>([:])
 
     /// - Parameter keyFile: What the authorities' keys are encrypted with. It is made when it is first needed, and every
     ///   controller of the same store needs the same one.
-    init(store: any StoreClient, keyFile: String, disk: any Disk, clock: any WallClock, readSecret: SecretReader? = nil) {
+    init(
+        store: any StoreClient, keyFile: String, disk: any Disk, clock: any WallClock, readSecret: SecretReader? = nil,
+        keysSecret: KeysSecret? = nil
+    ) {
+        self.keysSecret = keysSecret
         self.objects = ObjectStore(store)
         self.keyFile = keyFile
         self.disk = disk
@@ -119,9 +128,59 @@ final class ClusterAuthorities: CertificateAuthorities {
     }
 
     func removeAll(of cluster: EtcdCluster) async throws(ActionError) {
+        try await self.keysSecret?.delete(of: cluster)
         let record = try await self.record(of: cluster)
         guard record.modRevision > 0 else { return }
         do { _ = try await self.objects.delete(record) } catch { throw Self.unreadable(error) }
+    }
+
+    // MARK: The copy in the cluster's namespace
+
+    func synchronize(_ cluster: EtcdCluster) async throws(ActionError) {
+        guard let keysSecret else { return }
+        let (record, now) = (try await self.record(of: cluster), self.clock.uptime())
+        let known = self.synchronized.withLock { $0[cluster.metadata.uid] }
+        if let known, known.revision == record.modRevision, known.until > now { return }
+        var pause = Duration.seconds(600)
+        // Somebody may be about to restore it.
+        if record.modRevision == 0, cluster.status.tls?.authorities.isEmpty == false { pause = .seconds(5) }
+        do throws(ActionError) { try await self.reconcile(record, of: cluster, with: keysSecret) } catch {
+            guard record.modRevision > 0 else { throw error }
+            pause = .seconds(60)
+        }
+        self.synchronized.withLock { all in
+            all = all.filter { $0.value.until > now }
+            all[cluster.metadata.uid] = (record.modRevision, now + pause)
+        }
+    }
+
+    /// The Secret is written first, so it is never the older of the two, and wins.
+    private func reconcile(
+        _ record: AuthorityRecord, of cluster: EtcdCluster, with secret: KeysSecret
+    ) async throws(ActionError) {
+        let own = record.modRevision == 0 ? nil : try? self.decrypted(record)
+        guard let copy = try await secret.read(of: cluster) else {
+            if let own { try await secret.write(own, of: cluster) }
+            return
+        }
+        guard copy.storedBytes() != own?.storedBytes() else { return }
+        var restored = try self.make { () throws(CertificateError) in
+            let box = try self.secrets(isMade: true)
+            return try copy.mappingSecrets { box.seal($0, for: record.cluster) }
+        }
+        restored.modRevision = record.modRevision
+        do throws(ObjectStoreError) { try await self.store(restored) } catch { throw Self.unreadable(error) }
+    }
+
+    private func decrypted(_ record: AuthorityRecord) throws(ActionError) -> AuthorityRecord {
+        try self.make { () throws(CertificateError) in
+            let box = try self.secrets(isMade: false)
+            return try record.mappingSecrets { (sealed) throws(CertificateError) in try box.open(sealed, for: record.cluster) }
+        }
+    }
+
+    private func store(_ record: AuthorityRecord) async throws(ObjectStoreError) {
+        _ = try await record.modRevision == 0 ? self.objects.create(record) : self.objects.update(record)
     }
 
     // MARK: Certificates
@@ -230,9 +289,10 @@ final class ClusterAuthorities: CertificateAuthorities {
     }
 
     func credentials(from files: CertificateFiles) async throws(ActionError) -> ClientCredentials {
-        ClientCredentials(
-            certificate: try self.text(files.certFile), key: try self.text(files.keyFile),
-            authorities: try files.caFile.map { path throws(ActionError) in try self.text(path) })
+        var authorities: String?
+        if let path = files.caFile { authorities = try await self.pem(path) }
+        return ClientCredentials(
+            certificate: try await self.pem(files.certFile), key: try await self.pem(files.keyFile), authorities: authorities)
     }
 
     func adoptedCredentials(of cluster: EtcdCluster) async throws(ActionError) -> ClientCredentials {
@@ -297,7 +357,7 @@ final class ClusterAuthorities: CertificateAuthorities {
     }
 
     func expiry(of file: String) async throws(ActionError) -> Timestamp {
-        let text = try self.text(file)
+        let text = try await self.pem(file)
         return try self.make { () throws(CertificateError) in
             try CertificateFacts.read(text, from: file).map(\.ends).min() ?? Timestamp(seconds: 0)
         }
@@ -345,6 +405,20 @@ final class ClusterAuthorities: CertificateAuthorities {
         }
     }
 
+    /// Reads a file, or the key of a Secret that members have at this path.
+    private func pem(_ path: String) async throws(ActionError) -> String {
+        guard let file = SecretFile(path: path), let readSecret else { return try self.text(path) }
+        let (key, now) = ("\(file.namespace)/\(file.name)", self.clock.uptime())
+        let known = self.mounted.withLock { $0[key] }
+        if let known, known.until > now { return try known.secret.text(file.key) }
+        // While the API server is away, members are reached with what was read last.
+        guard let secret = (try? await readSecret(file.namespace, file.name)) ?? known?.secret else {
+            throw NamedSecret.unreadable("the Secret \(key) does not exist, or cannot be read")
+        }
+        self.mounted.withLock { $0[key] = (secret, now + .seconds(60)) }
+        return try secret.text(file.key)
+    }
+
     private func text(_ path: String) throws(ActionError) -> String {
         String(decoding: try self.bytes(of: path), as: UTF8.self)
     }
@@ -374,15 +448,12 @@ final class ClusterAuthorities: CertificateAuthorities {
         _ cluster: EtcdCluster, isForced: Bool = false, _ change: (inout AuthorityRecord) throws(CertificateError) -> Void
     ) async throws(ActionError) {
         while true {
+            if let keysSecret { try await self.reconcile(try await self.record(of: cluster), of: cluster, with: keysSecret) }
             var record = try await self.record(of: cluster)
             try self.make { () throws(CertificateError) in try change(&record) }
-            do {
-                if record.modRevision == 0 {
-                    _ = try await self.objects.create(record)
-                } else {
-                    _ = try await self.objects.update(record)
-                }
-                return
+            try await self.keysSecret?.write(try self.decrypted(record), of: cluster)
+            do throws(ObjectStoreError) {
+                return try await self.store(record)
             } catch {
                 guard isForced, error.code == .conflict else { throw Self.unreadable(error) }
             }

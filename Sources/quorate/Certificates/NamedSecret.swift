@@ -1,6 +1,10 @@
+internal import Backups
 internal import ClusterAPI
 internal import EtcdAPI
 internal import Kubernetes
+internal import NIOCore
+internal import NIOPosix
+internal import ObjectStorage
 internal import Operator
 internal import YAML
 
@@ -58,6 +62,21 @@ extension KubernetesHome {
     var readSecret: SecretReader {
         let client = self.client
         return { (namespace, name) throws(ActionError) in try await NamedSecret.read(namespace, name, from: client) }
+    }
+
+    /// The same for the threads of backup stores, which block.
+    var readStoreSecret: S3Files.ReadSecret {
+        let read = self.readSecret
+        return { (name) throws(BackupError) in
+            let promise = MultiThreadedEventLoopGroup.singleton.next().makePromise(of: NamedSecret?.self)
+            promise.completeWithTask { try await read(name.namespace, name.name) }
+            let found: NamedSecret?
+            do { found = try promise.futureResult.wait() } catch {
+                throw BackupError(.unavailable, (error as? ActionError)?.message ?? "\(error)")
+            }
+            guard let found else { throw BackupError(.denied, "\(name), which credentialsSecret names, does not exist") }
+            return found.data.mapValues { String(decoding: $0, as: UTF8.self) }
+        }
     }
 }
 

@@ -163,6 +163,7 @@ struct AgentCommand: AsyncParsableCommand {
         var pod = Agent.Pod(
             identity: AgentIdentity(directory: Files.absolute(identity)), doors: MemberDoors(address: listen))
         pod.onlyReads = self.onlyRead
+        pod.output = { Terminal.write(String(decoding: $0, as: UTF8.self), to: STDOUT_FILENO) }
         pod.clusterUID = self.clusterUID
         return pod
     }

@@ -51,14 +51,18 @@ struct ConsoleKey: Sendable, Hashable {
 
 extension Node {
     /// A Secret of the operator's own.
-    static func ownSecret(_ name: String, _ namespace: String, _ data: [String: [UInt8]]) -> Node {
+    static func ownSecret(
+        _ name: String, _ namespace: String, _ data: [String: [UInt8]], labels: [String: String] = [:]
+    ) -> Node {
+        var all: Mapping = ["app.kubernetes.io/managed-by": "quorate"]
+        for (name, value) in labels.sorted(by: { $0.key < $1.key }) { all[name] = .string(value) }
         var fields = Mapping()
         for (name, bytes) in data.sorted(by: { $0.key < $1.key }) { fields[name] = .string(Base64.encode(bytes)) }
         return .mapping([
             "apiVersion": "v1", "kind": "Secret",
             "metadata": .mapping([
                 "name": .string(name), "namespace": .string(namespace),
-                "labels": .mapping(["app.kubernetes.io/managed-by": "quorate"]),
+                "labels": .mapping(all),
             ]),
             "type": "Opaque", "data": .mapping(fields),
         ])

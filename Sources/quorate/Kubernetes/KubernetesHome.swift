@@ -21,18 +21,25 @@ final class KubernetesHome: Sendable {
     let namespace: String
     /// What commands show to the console; nil where it listens for this machine alone.
     let consoleKey: ConsoleKey?
-    private let watched: String?
+    private let place: KubernetesRun
+    /// Nil where the operator runs in no pod.
+    private let pod: OperatorPod?
+    private let policy: LocationPolicy?
+    /// When another operator was last seen to renew the lease, as an uptime.
+    private let standbySeenAt = Mutex<Duration?>(nil)
     private let secret: OperatorSecret
     private let clock: SystemClock
     private let log: Logger
 
     private init(
-        _ client: KubernetesClient, namespace: String, watched: String?, consoleKey: ConsoleKey?, clock: SystemClock,
-        log: Logger
+        _ client: KubernetesClient, namespace: String, place: KubernetesRun, consoleKey: ConsoleKey?, pod: OperatorPod?,
+        policy: LocationPolicy?, clock: SystemClock, log: Logger
     ) {
+        self.pod = pod
+        self.policy = policy
         self.client = client
         self.namespace = namespace
-        self.watched = watched
+        self.place = place
         self.consoleKey = consoleKey
         self.clock = clock
         self.log = log
@@ -54,12 +61,16 @@ final class KubernetesHome: Sendable {
         while true {
             do {
                 let key = place.isReachable ? try await ConsoleKey.ensure(client, namespace: namespace) : nil
+                var pod: Node?
+                if let name = Terminal.environment("POD_NAME") { pod = try await client.get(.pod, namespace, name) }
                 let home = KubernetesHome(
-                    client, namespace: namespace, watched: place.namespace, consoleKey: key, clock: clock, log: log)
+                    client, namespace: namespace, place: place, consoleKey: key, pod: pod.map { OperatorPod($0) },
+                    policy: self.policy(options, place), clock: clock, log: log)
                 if place.keepsKeyFile {
                     try disk.makeDirectory(options.dataDirectory)
                     try await home.secret.placeKey(at: Files.absolute(options.keyFile), on: disk)
                 }
+                OpenStores.readSecret.withLock { $0 = home.readStoreSecret }
                 return home
             } catch let error as KubernetesError where error.code == .unavailable || error.code == .tooMany {
                 log.warning("waiting for Kubernetes: \(error)")
@@ -70,42 +81,57 @@ final class KubernetesHome: Sendable {
         }
     }
 
+    /// Nil for the operator of one namespace: whoever edits that has its keys anyway.
+    private static func policy(_ options: RunOptions, _ place: KubernetesRun) -> LocationPolicy? {
+        guard place.namespace == nil else { return nil }
+        let home = Terminal.environment("HOME").map { ["\($0)/.aws", "\($0)/.kube"] } ?? []
+        return LocationPolicy(
+            dataDirectory: Files.absolute(options.dataDirectory), privatePaths: [Files.absolute(options.keyFile)] + home,
+            grants: place.grants)
+    }
+
     // MARK: Its state
 
     /// - Parameter local: A store of this machine's. It may be empty, and holds nothing that Kubernetes does not have.
     func store(over local: any StoreClient) -> KubernetesState {
         let pushed = PushedStore(
-            local, to: self.client, namespace: self.namespace, watched: self.watched, clock: self.clock, log: self.log)
-        return KubernetesState(local: local, pushed: pushed, held: HeldStore(pushed))
+            local, to: self.client, namespace: self.namespace, watched: self.place.namespace, selected: self.place.selected,
+            policy: self.policy, clock: self.clock, log: self.log)
+        return KubernetesState(local: local, pushed: pushed, held: HeldStore(pushed)) { self.isStandby }
     }
 
     /// Members in pods.
     func pods(
         _ options: RunOptions, store: any StoreClient, issuer: any AgentIssuer, authorities: any CertificateAuthorities,
         disk: RealDisk
-    ) async -> Pods {
+    ) -> Pods {
         let resolver = (try? disk.contents(of: "/etc/resolv.conf")) ?? []
-        let own = PodIdentity(
-            namespace: self.namespace, image: await self.ownImage(), watched: self.watched,
+        var own = PodIdentity(
+            namespace: self.namespace, image: self.pod?.image ?? "quorate:\(Version.number)", watched: self.place.namespace,
             scratch: "\(Files.absolute(options.dataDirectory))/outgoing", resolver: String(decoding: resolver, as: UTF8.self))
+        own.pullSecrets = self.pod?.pullSecrets ?? []
+        own.mounts = self.pod?.mounts
         return Pods(
             self.client, store: store, issuer: issuer, authorities: authorities, own: own, disk: disk, clock: self.clock,
             log: self.log)
     }
 
-    /// What this pod runs, as its spec names it; outside of pods the image of this version.
-    private func ownImage() async -> String {
-        let standard = "quorate:\(Version.number)"
-        guard let name = Terminal.environment("POD_NAME"),
-            let pod = try? await self.client.get(.pod, self.namespace, name)
-        else { return standard }
-        let containers = pod["spec"]?["containers"]?.sequence ?? []
-        // A hook may have put others beside it.
-        let own = containers.first { $0["name"]?.string == "quorate" } ?? containers.first
-        return own?["image"]?.string ?? standard
+    // MARK: Leading
+
+    /// Whether another operator leads, and this one is ready to take over.
+    var isStandby: Bool { self.standbySeenAt.withLock { $0.map { self.clock.uptime() - $0 < .seconds(30) } ?? false } }
+
+    private func standBy() async {
+        // The label may be left from a term that this pod has lost.
+        if !self.isStandby, (try? await self.labelPod(isLeader: false)) == nil { return }
+        self.standbySeenAt.withLock { $0 = self.clock.uptime() }
     }
 
-    // MARK: Leading
+    private func labelPod(isLeader: Bool) async throws(KubernetesError) {
+        guard let pod else { return }
+        let labels: Node = .mapping([OperatorPod.leaderLabel: isLeader ? "true" : .null])
+        _ = try await self.client.merge(.pod, self.namespace, pod.name, .mapping(["metadata": .mapping(["labels": labels])]))
+    }
 
     /// Stands for election until the task is cancelled, and leads for each term that is won.
     ///
@@ -132,7 +158,9 @@ final class KubernetesHome: Sendable {
                 return known
             }
         }
-        await lease.run(after: after) { term, isHeld in
+        let standBy: @Sendable () async -> Void = { await self.standBy() }
+        await lease.run(after: after, onOtherLeader: standBy) { term, isHeld in
+            self.standbySeenAt.withLock { $0 = nil }
             guard await self.begin(term, state) else { return }
             state.held.open(while: isHeld)
             await withTaskGroup(of: Void.self) { group in
@@ -162,6 +190,7 @@ final class KubernetesHome: Sendable {
             do {
                 try await self.secret.keep(term: term)
                 try await state.pushed.load()
+                try await self.labelPod(isLeader: true)
                 return true
             } catch {
                 if Task.isCancelled { break }
@@ -178,4 +207,5 @@ struct KubernetesState: Sendable {
     var local: any StoreClient
     var pushed: PushedStore
     var held: HeldStore
+    var isStandby: @Sendable () -> Bool
 }

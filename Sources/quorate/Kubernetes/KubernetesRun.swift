@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Certificates
 internal import Console
+internal import Operator
 
 /// How `quorate run` works with Kubernetes.
 struct KubernetesRun: Sendable, Hashable {
@@ -11,6 +12,9 @@ struct KubernetesRun: Sendable, Hashable {
     var isReachable: Bool
     /// Whether Kubernetes has the key file too, so that it may be gone at each start.
     var keepsKeyFile: Bool
+    var grants: [LocationPolicy.Grant] = []
+    /// The namespaces that it manages, where it watches all; empty for all of them.
+    var selected: Set<String> = []
 }
 
 /// `quorate run --kubernetes`.
@@ -34,12 +38,31 @@ struct KubernetesRunOptions: ParsableArguments {
             valueName: "name"))
     var namespace: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: let a namespace, or * for all, use a backup store or path that is not its own, such as "
+                + "staging=s3://backups/production.", valueName: "namespace=location"))
+    var allowLocation: [String] = []
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("With --kubernetes: manage only this namespace; may be given several times.", valueName: "name"))
+    var watchNamespace: [String] = []
+
     var isGiven: Bool { self.kubernetes }
 
     /// - Parameters:
     ///   - specs: Of the command line.
     ///   - store: What `--store` was given.
     func check(specs: [String], store: String?) throws(ValidationError) {
+        if !self.watchNamespace.isEmpty, !self.kubernetes || self.namespace != nil {
+            throw ValidationError("--watch-namespace needs --kubernetes, and cannot be combined with --namespace.")
+        }
+        if let wrong = self.allowLocation.first(where: { !self.kubernetes || LocationPolicy.Grant($0) == nil }) {
+            throw ValidationError(
+                "--allow-location \(wrong): expected NAMESPACE=s3://BUCKET/PREFIX or NAMESPACE=/PATH, with --kubernetes.")
+        }
         guard self.kubernetes else {
             guard self.kubeconfig.words.isEmpty, self.namespace == nil else {
                 throw ValidationError("--kubeconfig, --context and --namespace are for --kubernetes: add it.")
@@ -73,6 +96,7 @@ struct KubernetesRunOptions: ParsableArguments {
         let isReachable = files == nil && (try? ListenAddress("\(listen)")) == nil
         return KubernetesRun(
             kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
-            keepsKeyFile: keepsKeyFile)
+            keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
+            selected: Set(self.watchNamespace))
     }
 }

@@ -14,7 +14,7 @@ struct OperatorPlace: Sendable, Hashable {
 
 /// The way from a command to an operator's console: through the API server, which asks who we are and whether we may.
 final class OperatorPassage: Sendable {
-    /// The console's service, and its port.
+    /// The console's service, and its port, for those who may not list services.
     static let service = "quorate:7300"
     static let keyHeader = "X-Quorate-Key"
 
@@ -23,8 +23,8 @@ final class OperatorPassage: Sendable {
     private let server: HTTPKubernetesConnection
     private let key: ConsoleKey
 
-    init(_ server: HTTPKubernetesConnection, namespace: String, key: ConsoleKey) {
-        let service = KubernetesKind.service.path(namespace: namespace, name: Self.service, subresource: "proxy")
+    init(_ server: HTTPKubernetesConnection, namespace: String, service: String, key: ConsoleKey) {
+        let service = KubernetesKind.service.path(namespace: namespace, name: service, subresource: "proxy")
         self.server = server
         self.base = server.base + service
         self.key = key
@@ -42,10 +42,23 @@ final class OperatorPassage: Sendable {
             guard let secret = try? Node.read(json: answer.body), let key = ConsoleKey(in: secret) else {
                 throw KubernetesError(.notFound, "the Secret \(ConsoleKey.secret) has no key")
             }
-            return OperatorPassage(server, namespace: place.namespace, key: key)
+            let service = await Self.findService(in: place.namespace, server) ?? Self.service
+            return OperatorPassage(server, namespace: place.namespace, service: service, key: key)
         } catch {
             throw Self.explained(error, place, server)
         }
+    }
+
+    /// Finds the operator's service by its label: kustomize and Helm may have given it another name.
+    private static func findService(in namespace: String, _ server: HTTPKubernetesConnection) async -> String? {
+        var request = KubernetesRequest("GET", KubernetesKind.service.path(namespace: namespace), timeout: .seconds(10))
+        request.query["labelSelector"] = "app.kubernetes.io/name=quorate"
+        guard let answer = try? await server.send(request), let list = try? Node.read(json: answer.body) else { return nil }
+        for service in list["items"]?.sequence ?? [] {
+            let console = service["spec"]?["ports"]?.sequence?.first { $0["name"]?.string == "console" }
+            if let name = service["metadata"]?["name"]?.string, let port = console?["port"]?.int { return "\(name):\(port)" }
+        }
+        return nil
     }
 
     private static func explained(

@@ -131,9 +131,24 @@ struct DescribeView {
     }
 
     private func conditions() -> [String] {
-        let conditions = self.cluster.status.conditions
-        guard !conditions.isEmpty else { return [] }
-        return self.section("Conditions", Columns.conditions(conditions, now: self.now).lines(style: self.style, indent: 2))
+        let all = self.cluster.status.conditions
+        guard !all.isEmpty else { return [] }
+        // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
+        let shown = all.filter { condition in
+            switch condition.type {
+            case "Ready", "Available", "BackupReady", "Adopting": true
+            case "Reconciling", "Stalled": false
+            case "Progressing": condition.reason != "AsSpecified"
+            default: !condition.isNormal && condition.reason != "Measuring"
+            }
+        }
+        var lines = Columns.conditions(shown, now: self.now).lines(style: self.style, indent: 2)
+        let measuring = all.count { $0.reason == "Measuring" }
+        if shown.count < all.count {
+            let pending = measuring == 0 ? "" : ", of which \(measuring) are still being measured"
+            lines.append("  For all \(all.count)\(pending): quorate get ec \(self.cluster.metadata.name) -o yaml")
+        }
+        return self.section("Conditions", lines)
     }
 
     private func backup() -> [String] {

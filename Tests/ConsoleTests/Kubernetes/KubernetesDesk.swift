@@ -29,20 +29,24 @@ final class KubernetesDesk {
 
     var objects: ObjectStore { ObjectStore(self.pushed) }
 
-    init() async throws {
+    private let policy: LocationPolicy?
+
+    init(policy: LocationPolicy? = nil) async throws {
+        self.policy = policy
         self.server = FakeKubernetes(clock: self.clock)
         self.server.install(Manifests.definitions())
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         self.client = FaultyStore(self.store)
-        self.pushed = Self.push(self.client, to: self.server, self.clock, self.log)
+        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log)
         try await self.pushed.load()
     }
 
     private static func push(
-        _ store: FaultyStore, to server: FakeKubernetes, _ clock: TestClock, _ log: LogLines
+        _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines
     ) -> PushedStore {
         PushedStore(
-            store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", clock: clock, log: log.logger)
+            store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", policy: policy, clock: clock,
+            log: log.logger)
     }
 
     /// The pod is lost with its store, and another one begins.
@@ -50,7 +54,7 @@ final class KubernetesDesk {
         self.server.reconnect()
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
         self.client = FaultyStore(self.store)
-        self.pushed = Self.push(self.client, to: self.server, self.clock, self.log)
+        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log)
         try await self.pushed.load()
     }
 

@@ -12,7 +12,10 @@ enum PodStatus {
             isReady = ready
             pod.set("Running", "status", "phase")
             container["running"] = .mapping([:])
-        case .ended(let code): container["terminated"] = .mapping(["exitCode": .int(code)])
+        case .ended(let code):
+            // A pod whose container is restarted stays Running.
+            pod.set("Running", "status", "phase")
+            container["terminated"] = .mapping(["exitCode": .int(code), "reason": code == 0 ? "Completed" : "Error"])
         case .finished(let isGood, let reason):
             pod.set(isGood ? "Succeeded" : "Failed", "status", "phase")
             pod.set(.string(reason), "status", "reason")

@@ -102,6 +102,14 @@ extension Draft {
             return self.places.contains { $0.process?.certificates == nil } || self.places.isEmpty
                 ? self.wait("The members need certificates: \(failure).", for: .seconds(1)) : nil
         }
+        if let lost = self.lostAuthority {
+            self.block(
+                "IssueCertificates", "the operator has lost the CA \(lost.id), which members and clients trust",
+                until: "the Secret \(self.name)\(keysSecretSuffix) is restored; or, for a new CA and new certificates for all "
+                    + "clients: quorate certificates rotate \(self.name)")
+            // Members that have certificates are still restarted with them.
+            return self.places.contains { $0.process?.certificates == nil } ? self.wait("The cluster's CA is lost.") : nil
+        }
         guard let signer = authorities.last(where: { $0.signsSince != nil && $0.ends > self.now }) else {
             let why =
                 authorities.isEmpty
@@ -124,6 +132,16 @@ extension Draft {
                 ? "\(names.joined(separator: ", ")) \(names.count == 1 ? "needs" : "need") certificates."
                 : "Certificates are renewed before they expire.",
             yielding: !areNew)
+    }
+
+    /// The CA that the status knows and the operator does not, unless a person has approved a new one. An operator's state
+    /// can be lost while the cluster's object stays; a new CA would then lock all clients out.
+    private var lostAuthority: AuthorityStatus? {
+        guard self.isInPods, self.input.observed.authorities?.isEmpty == true,
+            let signer = self.status.tls?.authorities.last(where: { $0.signsSince != nil && $0.ends > self.now }),
+            self.cluster.metadata.annotations[rotateAuthorityAnnotation] != signer.id
+        else { return nil }
+        return signer
     }
 
     /// Restarts members that trust no authority any more that there is: they believe nobody, and nobody them. Their data stays.
@@ -205,7 +223,7 @@ extension Draft {
     mutating func reportCertificates() {
         guard self.spec.tls != nil else { return self.status.tls = nil }
         var status = self.status.tls ?? TLSStatus()
-        if let authorities = self.input.observed.authorities { status.authorities = authorities }
+        if let authorities = self.input.observed.authorities, self.lostAuthority == nil { status.authorities = authorities }
         let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
         status.certificateExpiry = (issued + self.input.observed.certificateFiles.values).min() ?? status.certificateExpiry
         self.status.tls = status

@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterAPI
 internal import Platform
+internal import Runtimes
 
 extension Draft {
     // MARK: Deletion
@@ -22,7 +23,16 @@ extension Draft {
             self.block("Delete", failure, until: self.isInPods ? Self.sightOfPods : "the machine's processes can be seen")
             return self.wait(failure, for: .seconds(1))
         }
-        if self.spec.deletionPolicy == .snapshotThenDelete, self.lacksFinalSnapshot {
+        // Kubernetes first takes the owner off the pods, and then removes its finalizer.
+        if self.isInPods, self.cluster.metadata.finalizers.contains("orphan") {
+            return self.wait("Waiting for Kubernetes to orphan the pods.")
+        }
+        if self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
+            self.operation?.step = .forget
+            return self.act(.forget, why: "The cluster was deleted with --cascade=orphan: its members keep running.")
+        }
+        let unsaved = self.whyFinalSnapshotIsSkipped
+        if self.spec.deletionPolicy == .snapshotThenDelete, self.lacksFinalSnapshot, unsaved == nil {
             return self.takeFinalSnapshot()
         }
         if let turn = self.leaveAdopted() { return turn }
@@ -32,7 +42,11 @@ extension Draft {
             self.operation?.step = .stop
             return self.act(.stop(members: running, grace: .seconds(10)), why: "The cluster was deleted.")
         }
-        if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
+        if let unsaved {
+            self.event(
+                "ClaimsKept", "There is no durable last snapshot, so the members' claims are not deleted: \(unsaved).", .warning
+            )
+        } else if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
             self.operation?.step = .deleteData
             return self.act(.deleteData, why: "deletionPolicy is \(self.spec.deletionPolicy.rawValue).")
         }
@@ -51,6 +65,19 @@ extension Draft {
     private var lacksFinalSnapshot: Bool {
         guard self.view.members.contains(where: { $0.process != nil }) else { return false }
         return !(self.input.observed.snapshots?.snapshots.contains { $0.name == self.finalSnapshotName } ?? false)
+    }
+
+    /// How long a deleted cluster in pods waits for quorum.
+    private static let finalSnapshotTimeout: Duration = .seconds(300)
+
+    /// Why `SnapshotThenDelete` keeps the claims instead. A deletion in Kubernetes must end: it holds up its whole namespace.
+    private var whyFinalSnapshotIsSkipped: String? {
+        guard self.isInPods, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
+        if let problem = self.ephemeralStore { return problem }
+        guard self.lacksFinalSnapshot, !self.view.isQuorate else { return nil }
+        if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
+        let isOver = self.operation.map { self.now - $0.startedAt > Self.finalSnapshotTimeout } ?? false
+        return isOver ? "the cluster had no quorum for five minutes" : nil
     }
 
     private mutating func takeFinalSnapshot() -> Turn? {

@@ -1,0 +1,77 @@
+extension Installation {
+    /// The generated files of the Helm chart. With the default values it renders the objects of `install.yaml`, except the
+    /// namespace.
+    public static func chartFiles(version: String) -> [CustomResourceDefinitions.File] {
+        let description = """
+            apiVersion: v2
+            name: quorate
+            description: An operator for etcd clusters, with backups, point-in-time restore and drills
+            type: application
+            version: \(version)
+            appVersion: "\(version)"
+
+            """
+        let files = [
+            ("Chart.yaml", description), ("templates/crds.yaml", self.chartDefinitions),
+            ("templates/operator.yaml", self.chartOperator),
+        ]
+        return files.map { CustomResourceDefinitions.File(name: "chart/\($0)", text: self.origin + $1) }
+    }
+
+    private static let releaseNamespace = "{{ .Release.Namespace }}"
+    /// `helm uninstall` must delete neither the clusters nor their backups.
+    private static let keep = "  annotations:\n    helm.sh/resource-policy: keep\n"
+    /// Whether the operator manages its own namespace alone, and needs no rights elsewhere.
+    private static let isNamespaced = "eq (join \",\" .Values.watchNamespaces) .Release.Namespace"
+
+    private static func when(_ condition: String, _ lines: String, otherwise: String = "") -> String {
+        "{{- if \(condition) }}\n\(lines)\(otherwise.isEmpty ? "" : "{{- else }}\n\(otherwise)"){{- end }}\n"
+    }
+
+    /// A field that is there if its value is not empty.
+    private static func optional(_ field: String, from value: String, indent: Int) -> String {
+        "{{- with .Values.\(value) }}\n\(String(repeating: " ", count: indent))\(field): {{ toJson . }}\n{{- end }}\n"
+    }
+
+    private static func each(_ value: String, flag: String) -> String {
+        "{{- range .Values.\(value) }}\n        - {{ printf \"\(flag)=%s\" . | quote }}\n{{- end }}\n"
+    }
+
+    private static func joined(_ documents: [String]) -> String { documents.map { "---\n\($0)" }.joined() }
+
+    private static var chartDefinitions: String {
+        let definitions = CustomResourceDefinitions.ofKubernetes.map {
+            $0.document.replacing("\nmetadata:\n", with: "\nmetadata:\n\(self.keep)", maxReplacements: 1)
+        }
+        return self.when(".Values.crds.install", self.joined(definitions + [self.viewRole, self.editRole]))
+    }
+
+    private static var chartOperator: String {
+        let own = self.releaseNamespace
+        let image = "\"{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}\""
+        var workload = Workload(namespace: own, image: image)
+        workload.replicas = "{{ .Values.replicas }}"
+        workload.arguments =
+            self.when(
+                self.isNamespaced, Workload.ownNamespaceOnly, otherwise: self.each("watchNamespaces", flag: "--watch-namespace")
+            )
+            + self.each("allowedLocations", flag: "--allow-location")
+        // OpenShift assigns the user, and refuses any other.
+        workload.user = self.when("not (.Capabilities.APIVersions.Has \"security.openshift.io/v1\")", Workload.user)
+        workload.resources = "          {{- toYaml .Values.resources | nindent 10 }}\n"
+        workload.backupVolume = self.when(
+            ".Values.backupVolume.enabled", Workload.claimVolume, otherwise: "        emptyDir: {}\n")
+        workload.claimAccess = "{{ .Values.backupVolume.accessMode }}"
+        workload.claimSize = "{{ .Values.backupVolume.size }}"
+        workload.claimMetadata = self.keep
+        workload.claimFields = self.optional("storageClassName", from: "backupVolume.storageClass", indent: 2)
+        workload.podFields = ["imagePullSecrets", "priorityClassName", "nodeSelector", "tolerations", "affinity"]
+            .map { self.optional($0, from: $0, indent: 6) }.joined()
+        workload.containerFields = self.optional("imagePullPolicy", from: "image.pullPolicy", indent: 8)
+        return self.joined([self.account(own)])
+            + self.when(
+                self.isNamespaced, self.joined(self.namespaceRights(own)), otherwise: self.joined(self.clusterRights(own)))
+            + self.when(".Values.backupVolume.enabled", self.joined([workload.claim]))
+            + self.joined([workload.service, workload.deployment])
+    }
+}
