@@ -164,7 +164,9 @@ public struct LivenessSimulation {
             await self.turn()
             let (standing, cluster) = (await self.runner.world.standing, await self.runner.cluster(Self.name))
             guard let status = cluster?.status, Scenario.isSettled(standing, cluster), standing.quorate?.hasAlarms == false,
-                status.backup.lastSnapshot.map({ $0.takenAt >= since }) == true, standing.snapshots.count <= 2
+                status.backup.lastSnapshot.map({ $0.takenAt >= since }) == true, standing.snapshots.count <= 2,
+                // The turn may have restarted a member with the new quota.
+                status.conditions.contains(where: { $0.type == "Ready" && $0.status == .true })
             else { continue }
             self.note("the cluster has reached its spec")
             await self.machine.setBusy(false)
