@@ -121,7 +121,8 @@ struct PodAgentTests {
         var first: Int32?
         try await pod.run {
             try await pod.awaits("/readyz", status: 503)
-            try await pod.awaits("/metrics", status: 404)
+            try await pod.awaits("/metrics", status: 503)
+            try await pod.awaits("/version", status: 404)
             let place = try await link.provision("orders-1", of: cluster, security: nil)
             #expect(place.clientURL == "http://localhost:\(pod.doors.client)")
             #expect(place.peerURL == "http://localhost:\(pod.doors.peer)")

@@ -59,7 +59,7 @@ import YAML
             for other in ["certFile", "keyFile"] where other != end { text += margin + "\(other): a.pem\n" }
         }
         if field.hasSuffix("options.heartbeatInterval") { text += margin + "electionTimeout: 50s\n" }
-        if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += margin + "bucket: backups\n" }
+        if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
         if field.hasSuffix("verification.level") { text += margin + "schedule: 0 5 * * *\n" }
         if field.hasSuffix("asswordSecret.key") { text += margin + "name: orders-root\n" }
         if field.hasPrefix("spec.bootstrap.adopt."), field != "spec.bootstrap.adopt.endpoints" {
@@ -101,6 +101,7 @@ import YAML
                 "spec.auth", "spec.auth.rootPasswordSecret", "spec.bootstrap.adopt", "spec.bootstrap.adopt.client",
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints",
+                "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",
                 "spec.runtime.kubernetes.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution",

@@ -42,12 +42,6 @@ extension PodSchema {
                     "user": text("The SELinux user label."), "role": text("The SELinux role label."),
                     "type": text("The SELinux type label."), "level": text("The SELinux level label."),
                 ]),
-            "seccompProfile": object(
-                "The seccomp profile of the container.", required: ["type"],
-                [
-                    "type": text("The kind of profile.", oneOf: ["RuntimeDefault", "Localhost", "Unconfined"]),
-                    "localhostProfile": text("The profile's file on the node, for Localhost."),
-                ]),
         ])
 
     static let topologySpreadConstraints = list(

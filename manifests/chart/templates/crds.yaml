@@ -981,22 +981,6 @@ spec:
                               level:
                                 type: string
                                 description: The SELinux level label.
-                          seccompProfile:
-                            type: object
-                            description: The seccomp profile of the container.
-                            required:
-                            - type
-                            properties:
-                              type:
-                                type: string
-                                description: The kind of profile.
-                                enum:
-                                - RuntimeDefault
-                                - Localhost
-                                - Unconfined
-                              localhostProfile:
-                                type: string
-                                description: "The profile's file on the node, for Localhost."
                       labels:
                         type: object
                         additionalProperties:
