@@ -58,7 +58,8 @@ struct OperatorPassageTests {
         #expect(end.status == .done && end.out == "etcdcluster/orders\n", "\(end.notes)")
         #expect(
             end.requests.map(\.path) == [
-                Self.secret, "\(Self.proxy)/apis/quorate.dev/v1alpha1/namespaces/shop/etcdclusters",
+                Self.secret, "/api/v1/namespaces/quorate-system/services?labelSelector=app.kubernetes.io%2Fname%3Dquorate",
+                "\(Self.proxy)/apis/quorate.dev/v1alpha1/namespaces/shop/etcdclusters",
             ])
         #expect(end.requests.allSatisfy { $0.headers["authorization"] == ["Bearer t1"] })
         #expect(end.requests.last?.headers["x-quorate-key"] == ["k1"])
