@@ -1,12 +1,12 @@
-# A cluster in pods that takes the place of an etcd in a StatefulSet, member by member and without downtime.
+# Replaces an etcd StatefulSet with the operator's pods, one member at a time and without downtime.
 #
-# docs/adopting.md says how the Secrets are made. Each must permit this cluster:
+# See docs/adopting.md for creating the Secrets. Each needs an annotation that lets this cluster use it:
 #   kubectl -n shop annotate secret etcd-client etcd-ca etcd-root quorate.dev/adopted-by=orders
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: orders                       # neither the StatefulSet's name nor that of one of its services
-  namespace: shop                    # where the StatefulSet is
+  name: orders                       # must differ from the names of the StatefulSet and its Services
+  namespace: shop                    # the StatefulSet's namespace
 spec:
   replicas: 3
   tls: {}
@@ -18,9 +18,9 @@ spec:
   bootstrap:
     adopt:
       endpoints: ["https://etcd-0.etcd.shop.svc:2379"]         # one is enough to find the others
-      clusterID: "cdf818194e3a8c32"                            # approves it; without it the operator only looks
-      clientSecret: {name: etcd-client}                        # tls.crt, tls.key and ca.crt: what etcdctl shows
-      authoritySecret: {name: etcd-ca}                         # tls.crt and tls.key: new members get certificates by it
-      passwordSecret: {name: etcd-root, key: password}         # of its user root
+      clusterID: "cdf818194e3a8c32"                            # approves the adoption; without it, nothing changes
+      clientSecret: {name: etcd-client}                        # tls.crt, tls.key and ca.crt of a client
+      authoritySecret: {name: etcd-ca}                         # tls.crt and tls.key of the CA, to sign for new members
+      passwordSecret: {name: etcd-root, key: password}         # the root password
   runtime:
     kubernetes: {}

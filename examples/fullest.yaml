@@ -1,83 +1,97 @@
-# Every field there is. Each is shown with its default, or with a value where the default is to leave it out.
+# Every field of EtcdCluster, with its default or an example value. Fields that exclude the ones shown are commented out.
+# This file is a reference, not a spec to apply. See docs/spec.md.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: fullest                      # lower-case letters, digits and -, at most 63; members are called fullest-1, ...
+  name: fullest                      # lower-case letters, digits and -, at most 63; members are named fullest-1, ...
   namespace: default
   labels:
-    team: storage                    # yours; Quorate does not read them
+    team: storage                    # not read by Quorate
   annotations:
     example.com/owner: "on call: storage@example.com"
 spec:
-  # How many members, 1 to 9. An even number tolerates no more failures than the odd one below it, and warns.
+  # 1 to 9 members. An even number adds no fault tolerance, and causes a warning.
   replicas: 3
 
   engine:
-    # Native, which is quorate itself, or Etcd. A change moves members over one by one, with their data.
+    # Native (Quorate's own members) or Etcd. A change restarts one member at a time, and keeps its data.
     type: Etcd
-    # The API and disk level. Of Etcd 3.4 to 3.7, whichever patch is found, or one patch, such as 3.5.30; of Native 3.5 to 3.7.
+    # Etcd: 3.4 to 3.7, or an exact version such as 3.5.30. Native: 3.5 to 3.7.
     version: "3.5"
-    # Looked through before PATH.
+    # Searched before PATH. Allowed only in files given to quorate run.
     binaryDirectory: /usr/local/lib/etcd-3.5
 
   runtime:
     process:
       # The address that members listen on and advertise.
       host: 127.0.0.1
-      # One directory per member comes below it; ./data/NAME when left out.
+      # Has one subdirectory per member. Default: ./data/NAME.
       dataDirectory: ./data/fullest
-    # Members on machines that joined, one on each. Then the lines above say nothing. {} takes any machine.
+    # Runs one member on each joined host, and process is ignored. {} uses any host.
     hosts:
       names: [a, b, c]
-      spreadBy: zone                 # a label of machines; members are spread over its values
-    # Each further member on the same host adds 100 to both. Any free ports when left out.
+      spreadBy: zone                 # the host label to spread members over
+    # kubernetes: {}                 # runs members in pods, instead of hosts and ports; kubernetes.yaml has its fields
+    # Each further member on the same host adds 100 to both. Default: free ports.
     ports: {client: 2379, peer: 2380}
 
   storage:
-    # The largest database a member may have. 2Gi, 100Mi, 1G, 1.5Gi, or a plain number of bytes.
+    # The maximum database size: 2Gi, 100Mi, 1G, 1.5Gi, or a number of bytes.
     quota: 2Gi
 
   # etcd's own options. A change restarts one member at a time.
   options:
     heartbeatInterval: 100ms
     electionTimeout: 1s              # at least five heartbeats, at most 50s
-    snapshotCount: 10000             # log entries between etcd's own snapshots
+    snapshotCount: 10000             # WAL entries between Raft snapshots
     maxRequestBytes: 1536Ki
     maxTxnOps: 128
     watchProgressNotifyInterval: 10m
     extraArgs: [--log-level=warn]    # other flags of etcd, except those that the controller sets
 
   tls:                               # {} is enough: the controller issues and renews the certificates
-    allowClearText: true             # while clients change over: they may also come without TLS, on the same port
+    allowClearText: true             # also accept plaintext on the same port, while clients migrate
     certificateLifetime: 2160h       # 90 days; renewed after two thirds of it
-    authorityLifetime: 87600h        # another authority takes over in the last fifth
+    authorityLifetime: 87600h        # the CA is rotated in the last fifth of its lifetime
     client: {certFile: ./certs/server.crt, keyFile: ./certs/server.key, caFile: ./certs/ca.crt}   # bring your own
     peer: {certFile: ./certs/peer.crt, keyFile: ./certs/peer.key, caFile: ./certs/peer-ca.crt}
+    # clientSecret: {name: fullest-server}       # on Kubernetes, instead of client and peer
+    # peerSecret: {name: fullest-peer}
 
-  # etcd asks everybody for a user, and the controller comes as root. Without it, users are left to you.
+  # Enables etcd's authentication. The controller authenticates as root; you manage the other users.
   auth:
-    rootPasswordFile: ./secrets/fullest-root     # when it changes, the password of root does
+    rootPasswordFile: ./secrets/fullest-root     # edit the file to change the password
+    # rootPasswordSecret: {name: fullest-root, key: password}     # on Kubernetes, instead of the file
 
-  # Without it no snapshots are taken, and there is nothing to restore from.
+  # Without this section, no snapshots are taken.
   backup:
     store:
-      directory:                     # or s3, a bucket: see s3.yaml
-        path: ./backups/fullest      # ./backups/NAME when left out
-    # Only to start empty although the store has the backups of a lost cluster of this name: that cluster's uid.
+      directory:
+        path: ./backups/fullest      # default: ./backups/NAME
+      # s3:                          # instead of directory; s3.yaml explains each field
+      #   bucket: etcd-backups
+      #   endpoint: https://s3.example.com:9000
+      #   prefix: default/fullest
+      #   region: eu-central-1
+      #   addressing: Path
+      #   caFile: ./certs/s3-ca.crt
+      #   credentialsFile: ./s3-credentials      # on Kubernetes: credentialsSecret: {name: fullest-s3}
+    sharedWith: [staging]            # on Kubernetes, other namespaces that may restore these backups
+    # The UID of a lost cluster of this name. Lets this cluster start empty although the store has that cluster's backups.
     supersedes: 7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77
-    # Five fields: minute, hour, day of month, month, day of week. Lists, ranges, steps, names, @hourly and its like.
-    # On demand only when left out.
+    # Five fields: minute, hour, day of month, month, day of week. Lists, ranges, steps, names and @hourly work.
+    # Default: snapshots on demand only.
     schedule: "*/30 * * * *"
-    timeZone: Europe/Berlin          # UTC when left out
+    timeZone: Europe/Berlin          # default: UTC
     suspend: false                   # true skips the schedule
-    # When given, the log is archived as it grows, into the store above. A larger lag than this is reported as a condition.
+    # Archives the WAL continuously, for point-in-time recovery. BackupReady is False while the lag exceeds maxLag.
     archive:
       maxLag: 5s
-    # When given, snapshots are proven: by default each is restored into a scratch directory, and its keys are compared.
+    # Verifies snapshots: by default, each is restored into a scratch directory, and its hash is compared.
     verification:
       schedule: "0 5 * * *"          # in the time zone above
-      level: Restore                 # Checksum reads the file alone
-    # A snapshot is kept when any of these rules keeps it. The last good one always is.
+      level: Restore                 # Checksum checks the files without restoring
+    # A snapshot is kept if any rule keeps it. The newest usable one is always kept.
     retention:
       keepLast: 10
       hourly: 24                     # the newest of each of the last 24 hours that have one; 0 by default
@@ -87,35 +101,38 @@ spec:
       yearly: 3                      # by years, all in UTC
 
   maintenance:
-    # Never when left out. Periodic keeps history for a duration, Revision a number of revisions, such as 10000.
+    # Off by default. Periodic keeps history for a duration, Revision a number of revisions, such as 10000.
     compaction:
       mode: Periodic
       retention: 1h
-    # Never when left out. One member at a time, the leader last, and only when the cluster is healthy.
+    # Off by default. One member at a time, the leader last, and only when the cluster is healthy.
     defragmentation:
-      schedule: "0 4 * * *"          # whenever the thresholds are passed when left out
+      schedule: "0 4 * * *"          # default: whenever the thresholds are exceeded
       timeZone: Europe/Berlin
-      minFragmentation: 45%          # of the file not in use
-      minReclaim: 100Mi              # the smallest gain worth it
+      minFragmentation: 45%          # the minimum unused share of the file
+      minReclaim: 100Mi              # the minimum gain
 
   recovery:
-    # When more members are lost for good than the cluster tolerates.
+    # What to do when quorum is lost.
     quorumLoss:
-      mode: Approve                  # Manual leaves it alone; Approve plans and waits; Automatic restores by itself
+      mode: Approve                  # Manual only reports; Approve plans a restore and waits; Automatic restores
       waitFor: 1m
-    # A lost member is replaced under a new id once it has been dead this long.
+    # A member that is unhealthy for this long is replaced under a new ID.
     memberLoss:
       replaceAfter: 5m
-    # Data that was moved aside to removed/ is deleted after this time; never when left out.
+    # Data in removed/ is deleted after this time. Default: never.
     keepRemoved: 7d
 
-  # Read only when the cluster is first created: begin with the data of a snapshot.
+  # Starts the cluster from existing data. restore is read only at creation.
   bootstrap:
     restore:
-      # One snapshot, or a whole backup store with its WAL archive, by path or URI (file:///, s3://); the store above when left out.
+      # One snapshot, or a whole backup store with its WAL archive, by path or URI (file:///, s3://). Default: the store above.
       from: ./backups/orders/orders-20261122t230000z.snapshot
       target: {latest: true}         # or revision: 41 | time: 2026-11-22T23:04:05Z | beforeDelete: /orders/2
       allowDamagedLog: true          # restore up to damage in the WAL archive; by default such a restore is refused
+    # adopt:                         # instead of restore; adopt.yaml and adopt-on-kubernetes.yaml have its other fields
+    #   endpoints: [https://10.0.0.5:2379]
+    #   clusterID: "cdf818194e3a8c32"
 
-  paused: false                      # true: watch, and change nothing
+  paused: false                      # true: observe, but change nothing
   deletionPolicy: Retain             # Retain | SnapshotThenDelete | Delete

@@ -1,33 +1,33 @@
-# Three members in pods of Kubernetes. There, kubernetes: {} is all that runtime needs, and you may leave runtime out.
+# Three members in pods, with every Kubernetes field. On Kubernetes, the whole runtime section is optional.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: orders                       # clients use the service orders-client, port 2379
+  name: orders                       # clients use the Service orders-client, port 2379
   namespace: shop
 spec:
   replicas: 3
-  tls:                               # {} is enough; without it every pod that reaches the members can read and write
-    clientSecret: {name: orders-server}   # your own certificates, as cert-manager writes them; issued when left out
+  tls:                               # {} is enough; without it, any pod that reaches the members can read and write
+    clientSecret: {name: orders-server}   # your own certificates, such as cert-manager's; default: issued by the operator
     peerSecret: {name: orders-peer}
-  auth:                              # etcd asks everybody for a user; without it, users are left to you
-    rootPasswordSecret: {name: orders-root, key: password}   # of the same namespace
+  auth:                              # enables etcd's authentication
+    rootPasswordSecret: {name: orders-root, key: password}   # in the same namespace
   backup:
     store:
       s3:
         bucket: etcd-backups
         endpoint: https://s3.example.com
-        credentialsSecret: {name: orders-s3}     # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the operator's keys when left out
+        credentialsSecret: {name: orders-s3}     # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; default: the operator's credentials
     sharedWith: [shop-staging]       # other namespaces that may restore these backups
     schedule: "*/30 * * * *"
   runtime:
-    kubernetes:                      # each field may be left out
-      image: registry.example.com/quorate:0.1.0    # the controller's own when left out; for engine Etcd, one with etcd in it
+    kubernetes:                      # every field is optional
+      image: registry.example.com/quorate:0.1.0    # default: the operator's; the Etcd engine needs etcd in it
       imagePullPolicy: IfNotPresent
       imagePullSecrets: [{name: registry}]
       storage:
-        size: 20Gi                   # of each member's volume; 10Gi when left out. It can grow, and never shrinks
-        class: fast                  # the default storage class when left out
-      # From here on as in any pod.
+        size: 20Gi                   # of each PVC; default: 10Gi. It can grow, but not shrink
+        class: fast                  # default: the default StorageClass
+      # The following fields are as in a pod spec.
       resources:
         requests: {cpu: 500m, memory: 1Gi}
         limits: {memory: 2Gi}
@@ -37,7 +37,7 @@ spec:
       nodeSelector: {disk: ssd}
       tolerations:
       - {key: dedicated, operator: Equal, value: etcd, effect: NoSchedule}
-      # Without these two, members prefer nodes and zones that have none yet.
+      # By default, members prefer separate nodes and zones.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -51,5 +51,5 @@ spec:
       labels: {team: storage}
       annotations: {example.com/owner: storage}
       clientService:
-        type: LoadBalancer           # for clients outside of Kubernetes; ClusterIP when left out
+        type: LoadBalancer           # for clients outside Kubernetes; default: ClusterIP
         annotations: {example.com/internal: "true"}

@@ -1,4 +1,4 @@
-# Three members, each on a machine of its own. docs/machines.md says how machines join.
+# Three members, each on its own host. See docs/machines.md for joining hosts.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -6,8 +6,8 @@ metadata:
 spec:
   replicas: 3
   runtime:
-    hosts: {}                        # any machine that joined; names: [a, b, c] for some of them
-  tls: {}                            # needed between machines: the controller issues the certificates
+    hosts: {}                        # any joined host; names: [a, b, c] selects some
+  tls: {}                            # required with hosts; the controller issues the certificates
   backup:
     store:
       directory: {path: ./backups/spread}

@@ -1,13 +1,13 @@
-# Three members on this machine, a snapshot every half hour, and a plan for bad days.
+# Three members on this host, with a snapshot every half hour, compaction and defragmentation.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
   name: orders
 spec:
-  replicas: 3                        # edit and save: the controller follows
+  replicas: 3                        # edit and save; the controller applies the change
   engine:
-    type: Native                     # quorate's own members; Etcd runs etcd's, and a change moves members over one by one
-    version: "3.5"                   # the etcd API and disk that they keep
+    type: Native                     # Quorate's own members; Etcd runs real etcd. A change causes a rolling restart
+    version: "3.5"                   # the etcd version
   runtime:
     process:
       host: 127.0.0.1
@@ -23,5 +23,5 @@ spec:
     compaction: {mode: Periodic, retention: 1h}
     defragmentation: {schedule: "0 4 * * *", minFragmentation: 45%, minReclaim: 100Mi}
   recovery:
-    quorumLoss: {mode: Approve, waitFor: 1m}     # wait for a person: quorate restore orders
+    quorumLoss: {mode: Approve, waitFor: 1m}     # wait for approval: quorate restore orders
     memberLoss: {replaceAfter: 5m}

@@ -1,7 +1,7 @@
-# A new cluster that begins with the data of another's snapshot. The other cluster is not touched.
+# A new cluster that starts from another cluster's snapshot. The other cluster is not touched.
 #
-# `from` is one snapshot, by path or file:/// URI, as `quorate get es -o wide` lists them. It is read and verified first, and
-# only when the cluster is first created: changing it later changes nothing.
+# `from` is a snapshot, as `quorate get es -o wide` lists them, or a whole backup store. It is verified first, and is read only
+# when the cluster is created.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -11,7 +11,7 @@ spec:
   bootstrap:
     restore:
       from: ./backups/orders/orders-20261122t230000z.snapshot
-      # Not the whole snapshot, but a moment, by the log that was archived beside it: one of
+      # For point-in-time recovery from the WAL archive, add one of:
       # target: {revision: 41}
       # target: {time: 2026-11-22T23:04:05Z}
       # target: {beforeDelete: /orders/2}

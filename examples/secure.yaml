@@ -1,5 +1,5 @@
-# Three members that speak TLS with their clients and with each other. The controller makes the certificate authority, issues
-# the certificates and renews them. `quorate certificates client secure` writes what a client needs.
+# Three members with mutual TLS for clients and peers. The controller creates the CA, and issues and renews the
+# certificates. `quorate certificates client secure` writes a client's files.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# One member, everything else by default: data in ./data/scratch, no backups.
+# One member with the defaults: data in ./data/scratch, no backups.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

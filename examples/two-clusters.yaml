@@ -1,4 +1,4 @@
-# One file, two clusters: --- separates the documents. If one of them is wrong, neither is applied.
+# Two clusters in one file. If one document is invalid, `quorate run` still applies the other; `quorate apply` applies neither.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -6,7 +6,7 @@ metadata:
   labels: {team: web}
 spec:
   replicas: 3
-  options:                           # a slower network: beat less often, and wait longer
+  options:                           # for a slower network
     heartbeatInterval: 500ms
     electionTimeout: 5s
   maintenance:

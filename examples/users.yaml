@@ -14,4 +14,4 @@ spec:
   replicas: 3
   tls: {}                            # without it passwords travel in plaintext
   auth:
-    rootPasswordFile: ./users-root   # from where the controller was started; change the file to change the password
+    rootPasswordFile: ./users-root   # relative to the controller's working directory; edit it to change the password
