@@ -61,7 +61,7 @@ public final class ClientSecurity: Sendable {
     /// For a new connection; it goes first in its pipeline.
     ///
     /// - Parameter host: The name or address that was called. The server's certificate must be for it.
-    /// - Parameter onRefusal: Told why the server is refused.
+    /// - Parameter onRefusal: Told why the server is refused. On any thread, possibly after the event loop has shut down.
     public func makeHandler(
         for channel: any Channel, to host: String, onRefusal: @escaping @Sendable (CertificateError) -> Void = { _ in }
     ) throws(CertificateError) -> NIOSSLClientHandler {
@@ -89,8 +89,9 @@ public final class ClientSecurity: Sendable {
     ///   happened to the connection.
     public func secure(_ channel: any Channel, to host: String, timeout: TimeAmount) throws -> EventLoopFuture<Void> {
         let promise = channel.eventLoop.makePromise(of: Void.self)
+        let refused = Refusal()
         do {
-            let handler = try self.makeHandler(for: channel, to: host) { promise.fail($0) }
+            let handler = try self.makeHandler(for: channel, to: host) { reason in refused.reason.withLock { $0 = reason } }
             let first = ChannelPipeline.SynchronousOperations.Position.first
             try channel.pipeline.syncOperations.addHandlers(
                 [handler, ClientHandshake(promise, timeout: timeout)], position: first)
@@ -98,7 +99,12 @@ public final class ClientSecurity: Sendable {
             promise.fail(error)
             throw error
         }
-        return promise.futureResult
+        return promise.futureResult.flatMapErrorThrowing { error in throw refused.reason.withLock(\.self) ?? error }
+    }
+
+    /// Why one connection's server was refused. The handshake then fails with an error that does not say.
+    private final class Refusal: Sendable {
+        let reason = Mutex<CertificateError?>(nil)
     }
 
     private static func context(
