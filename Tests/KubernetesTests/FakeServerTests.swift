@@ -18,11 +18,12 @@ struct FakeServerTests {
         let made = try await self.server.ask(
             "POST", self.clusters, KubernetesKind.cluster.document("orders", #","spec":{"replicas":3},"status":{"phase":"x"}"#))
         #expect(made.status == 201)
-        #expect(made.document["status"] == nil)
+        // The status that was sent is dropped; the CRD's default stands in its place.
+        #expect(made.document["status"] == .mapping(["observedGeneration": 0]))
         #expect(made.document["metadata"]?["generation"] == 1)
         let changed = try await self.server.ask("PATCH", self.orders, #"{"spec":{"replicas":5},"status":{"phase":"x"}}"#)
         #expect(changed.document["spec"]?["replicas"] == 5)
-        #expect(changed.document["status"] == nil)
+        #expect(changed.document["status"] == made.document["status"])
         #expect(changed.document["metadata"]?["generation"] == 2)
         let status = try await self.server.ask(
             "PATCH", self.orders + "/status", #"{"spec":{"replicas":7},"status":{"phase":"x"}}"#)
