@@ -48,7 +48,9 @@ public struct KeyHasher: Sendable {
         var keepsAny = false
         if self.compacted > 0 {
             self.index.forEach { _, history in
-                keepsAny = history.at(self.revision) != nil
+                // etcd misses a key that one transaction deleted and put again at this revision.
+                let latest = history.rows(from: self.revision).prefix { $0.main == self.revision }
+                keepsAny = history.at(self.revision) != nil && !latest.contains(where: \.isTombstone)
                 return !keepsAny
             }
         }

@@ -17,7 +17,7 @@ extension Store {
         precondition(Self.isReadOnly(request), "a transaction that writes must be applied as an entry")
         try self.validate(.txn(request))
         let branch = try Branch(of: request, in: self)
-        try self.checkRanges(branch)
+        try self.check(branch, puts: false)
         var response = try self.read(branch)
         response.header = self.header
         return response
@@ -33,35 +33,29 @@ extension Store {
     }
 
     /// Throws what applying the transaction would throw now.
-    func checkBranch(of request: TxnRequest) throws(StoreError) { _ = try self.checkedBranch(of: request) }
+    /// - Parameter putsFirst: Whether a bad put is reported before an earlier bad range, as by etcd before 3.6.
+    func checkBranch(of request: TxnRequest, putsFirst: Bool) throws(StoreError) {
+        _ = try self.checkedBranch(of: request, putsFirst: putsFirst)
+    }
 
-    private func checkedBranch(of request: TxnRequest) throws(StoreError) -> Branch {
+    private func checkedBranch(of request: TxnRequest, putsFirst: Bool = true) throws(StoreError) -> Branch {
         let branch = try Branch(of: request, in: self)
-        try self.checkPuts(branch)
-        try self.checkRanges(branch)
+        if putsFirst { try self.check(branch, ranges: false) }
+        try self.check(branch, puts: !putsFirst)
         return branch
     }
 
-    private func checkPuts(_ branch: Branch) throws(StoreError) {
+    private func check(_ branch: Branch, puts: Bool = true, ranges: Bool = true) throws(StoreError) {
         for step in branch.steps {
             switch step {
-            case .put(let request):
+            case .put(let request) where puts:
                 // In this order, though a put by itself is checked in the other: etcd's answers differ so.
                 try self.checkKey(of: request)
                 try self.checkLease(of: request)
-            case .txn(let branch): try self.checkPuts(branch)
-            case .range, .deleteRange: break
-            }
-        }
-    }
-
-    private func checkRanges(_ branch: Branch) throws(StoreError) {
-        for step in branch.steps {
-            switch step {
-            case .range(let request) where request.revision != 0:
+            case .range(let request) where ranges && request.revision != 0:
                 guard request.revision <= self.revision else { throw .futureRevision }
                 guard request.revision >= self.compactRevision else { throw .compacted }
-            case .txn(let branch): try self.checkRanges(branch)
+            case .txn(let branch): try self.check(branch, puts: puts, ranges: ranges)
             case .range, .put, .deleteRange: break
             }
         }

@@ -50,9 +50,10 @@ extension Store {
     /// Checks a transaction that is not proposed yet against the current rules, so that the WAL gets no entry on which releases
     /// disagree. That includes a range at a compacted or future revision: before 3.7 only the etcd member that proposed the
     /// entry rejects it, and the others carry out its writes.
-    public func checkBeforeProposal(_ txn: TxnRequest, by asker: RequestHeader) throws(StoreError) {
+    /// - Parameter putsFirst: Whether a bad put is reported before an earlier bad range, as by etcd before 3.6.
+    public func checkBeforeProposal(_ txn: TxnRequest, by asker: RequestHeader, putsFirst: Bool) throws(StoreError) {
         try self.checkAlarms(.txn(txn), .current)
         try self.authorize(.txn(txn), asker, .current)
-        try self.checkBranch(of: txn)
+        try self.checkBranch(of: txn, putsFirst: putsFirst)
     }
 }

@@ -56,6 +56,14 @@ struct Bench: ~Copyable {
         try compacted.delete("k5")
         try compacted.apply(.compaction(CompactionRequest(revision: 30)))
         #expect(try compacted.store.hashKV(HashKVRequest(revision: 62)).hash == 1_090_101_494)
+
+        var replaced = Bench()
+        try replaced.put("a", "1")
+        try replaced.put("b", "1")
+        try replaced.apply(.compaction(CompactionRequest(revision: 3)))
+        let all = DeleteRangeRequest(key: [0], rangeEnd: [0])
+        try replaced.apply(.txn(TxnRequest(success: [.deleteRange(all), .put(PutRequest(key: [0x62], value: [0x32]))])))
+        #expect(try replaced.store.hashKV(HashKVRequest()).hash == 1_931_734_449)
     }
 
     @Test func malformedRequestsAreRefused() {

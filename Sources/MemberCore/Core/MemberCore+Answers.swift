@@ -118,7 +118,10 @@ extension MemberCore {
     func response(to kind: Proposals.Kind, _ result: Store.ApplyResult) -> Answer {
         switch (kind, result) {
         case (_, .failure(let error)): return .failure(error)
-        case (.request, _), (.login, _): return Answer(result)
+        case (.rootRole, .success(.auth(.roleGet(var response)))):
+            response.perm = [Permission(permType: .readWrite, key: [], rangeEnd: [0])]
+            return .success(.other(response))
+        case (.request, _), (.login, _), (.rootRole, _): return Answer(result)
         case (.downgrade, _): return .success(.other(self.downgradeResponse))
         case (.members, _): return .success(.other(MembersResponse(header: self.memberHeader, members: self.memberList)))
         case (.memberAdd(let id), _):

@@ -118,9 +118,12 @@ extension MemberCore {
         case .moveLeader(let move): self.moveLeader(caller, to: move.targetID)
         case .downgrade(let downgrade): self.requestDowngrade(caller, downgrade)
         case .defragment: self.defragment(caller)
-        // Since 3.7 a client may ask whether it has to log in.
+        // Since 3.7 a client may ask whether it has to log in. A token that it sends must still be valid.
         case .auth(.status) where self.configuration.level >= .v37:
+            do throws(StoreError) { _ = try self.asker(who) } catch { return self.respond(caller, .failure(error)) }
             self.propose(caller, .authStatus(AuthStatusRequest()), by: .ofMember)
+        case .auth(.roleGet(let get)) where get.role == "root" && self.configuration.level >= .v36:
+            self.propose(caller, .authRoleGet(get), .rootRole, by: who)
         case .auth(let call):
             if let operation = call.operation { return self.propose(caller, operation, by: who) }
             self.reads.add(.call(caller, request, nil), until: self.uptime + self.requestTimeout)

@@ -10,6 +10,8 @@ struct Proposals {
         case members
         case downgrade
         case login
+        /// `RoleGet` of `root`, for which etcd 3.6 and later list what the role implies, not what was granted to it.
+        case rootRole
     }
 
     struct Waiter {

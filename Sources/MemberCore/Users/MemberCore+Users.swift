@@ -103,7 +103,7 @@ extension MemberCore {
 
     // MARK: Transactions
 
-    /// Proposes a transaction, unless releases would disagree on it: see ``Store/checkBeforeProposal(_:by:)``. One that may be
+    /// Proposes a transaction, unless releases would disagree on it: see `checkBeforeProposal`. One that may be
     /// rejected waits for a linearizable read first, so that a lagging member does not reject it by outdated state.
     mutating func propose(_ caller: Caller, _ txn: TxnRequest, by who: Credentials?) {
         let isRestricted = self.store.isAuthEnabled || !self.store.alarms.isEmpty
@@ -118,7 +118,7 @@ extension MemberCore {
     mutating func proposeIfPermitted(_ caller: Caller, _ txn: TxnRequest, by who: Credentials?) {
         do throws(StoreError) {
             let asker = try self.asker(who)
-            try self.store.checkBeforeProposal(txn, by: asker)
+            try self.store.checkBeforeProposal(txn, by: asker, putsFirst: self.configuration.level < .v36)
         } catch {
             return self.effects.answers.append((caller, .failure(error)))
         }

@@ -37,6 +37,7 @@ struct DifferentialTests {
         let (ourNames, theirNames) = (try await ours.names(), try await theirs.names())
         var requests = Requests(seed: Self.seed)
         requests.nestsWithoutSpace = !binary.predates35(patch: 33)
+        requests.keysOnlyHasLeases = binary.version != .v37
         for index in 1...Self.count {
             let request = requests.draw()
             async let one = ours.ask(request, ourNames)

@@ -13,6 +13,8 @@ struct Requests {
     private var compactions: Set<Int64> = []
     /// False for an etcd that still carries out nested puts under the NOSPACE alarm.
     var nestsWithoutSpace = true
+    /// Whether etcd returns leases for `keys_only`. From 3.7 on it does only where it sorts by value; members of ours always do.
+    var keysOnlyHasLeases = true
     /// Follow what was drawn before, in this order.
     private var next: [ClientRequest] = []
 
@@ -100,7 +102,7 @@ struct Requests {
         // Which of several that are alike are cut off is left to chance.
         if self.chance(0.5), request.sortTarget == .key { request.limit = Int64(self.roll(4)) }
         request.serializable = self.chance(0.3)
-        request.keysOnly = self.chance(0.1)
+        request.keysOnly = self.chance(0.1) && (self.keysOnlyHasLeases || request.sortTarget == .value)
         request.countOnly = self.chance(0.1)
         if self.chance(0.1) { request.minModRevision = self.pastRevision() }
         if self.chance(0.1) { request.maxModRevision = self.pastRevision() }

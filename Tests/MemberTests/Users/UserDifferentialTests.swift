@@ -77,6 +77,8 @@ struct UserTrial {
     private var tokens: [String: (ours: String, theirs: String)] = [:]
     /// Whether users count.
     private var isOn = false
+    /// Whether a NOSPACE alarm is raised. etcd 3.5 then skips the permission checks when it applies entries; we do not.
+    private var hasNoSpace = false
     private let binary: EtcdBinary
     private var requests: Requests
     private var users: AuthRequests
@@ -90,6 +92,7 @@ struct UserTrial {
         self.binary = binary
         (self.ours, self.ourNames, self.theirs, self.theirNames) = (ours, ourNames, theirs, theirNames)
         (self.requests, self.users) = (Requests(seed: seed), AuthRequests(seed: seed))
+        self.requests.keysOnlyHasLeases = binary.version != .v37
         self.requests.nestsWithoutSpace = !binary.predates35(patch: 33)
     }
 
@@ -135,6 +138,11 @@ struct UserTrial {
     }
 
     private mutating func caller() -> Caller {
+        let caller = self.anyCaller()
+        return self.hasNoSpace && self.binary.version == .v35 ? .root : caller
+    }
+
+    private mutating func anyCaller() -> Caller {
         switch self.users.roll(20) {
         case 0: .nobody
         case 1: .stranger(self.users.pick(["", "x", "stranger.1", "a.b.c"]))
@@ -171,6 +179,9 @@ struct UserTrial {
         let mine = await self.atOurs(caller) { await $0.ask(request, $1) }
         let wanted = await self.atTheirs(caller) { await $0.ask(request, $1) }
         try self.compare(mine, wanted, "\(request)", caller)
+        if case .alarm(let alarm) = request, alarm.alarm == .noSpace, alarm.action != .get, !mine.isFailure {
+            self.hasNoSpace = alarm.action == .activate
+        }
         if case .compact(let compaction) = request, !mine.isFailure { self.requests.compacted = compaction.revision }
     }
 
