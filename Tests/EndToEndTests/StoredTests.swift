@@ -21,6 +21,7 @@ extension EndToEnd {
                 try await Self.expectCertificates(stage)
                 if try await stage.output("ls").contains("users-root") { try await Self.expectUsers(stage) }
                 if try await stage.output("ls").contains("by-hand") { try await Self.expectAdopted(stage) }
+                if try await stage.output("ls", "data").contains("tuned") { try await Self.expectTuned(stage) }
                 // Nothing was taken for foreign or broken on the way.
                 #expect(try await stage.output("find", "data", "-name", "removed") == "")
             } catch {
@@ -73,6 +74,13 @@ extension EndToEnd {
             let value = try await stage.output(
                 [stage.tools.etcdctl, endpoints] + files + ["get", "a/1", "--print-value-only"])
             #expect(value == "brought\n")
+        }
+
+        /// The member keeps the ports of its spec.
+        private static func expectTuned(_ stage: StoredStage) async throws {
+            #expect(try await stage.awaitsSettled("tuned", 1).endpoints == ["http://127.0.0.1:4379"])
+            let get = [stage.tools.etcdctl, "--endpoints=127.0.0.1:4379", "get", "t/1", "--print-value-only"]
+            #expect(try await stage.output(get) == "tuned\n")
         }
 
         /// The authority is the one that clients know.
