@@ -105,7 +105,9 @@ extension MemberCore {
 
     package func status() -> StatusResponse {
         var errors = self.leader == 0 ? ["etcdserver: no leader"] : []
-        errors += self.store.alarms.map { "memberID:\($0.memberID) alarm:\($0.alarm.protobufName) " }
+        // The protobuf library of etcd before 3.7 prints a trailing space.
+        let end = self.configuration.level < .v37 ? " " : ""
+        errors += self.store.alarms.map { "memberID:\($0.memberID) alarm:\($0.alarm.protobufName)\(end)" }
         var status = StatusResponse(
             header: self.header, version: self.configuration.level.server, dbSize: self.files.sizeBytes, leader: self.leader,
             raftIndex: self.raft.committed, raftTerm: self.raft.term, raftAppliedIndex: self.store.appliedIndex,
