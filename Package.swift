@@ -1,369 +1,308 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// One set of switches for every target: language mode 6, visible existentials, imports that do not leak, and unsafe
-/// code marked where it stands.
-let common: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-    .enableUpcomingFeature("InferIsolatedConformances"),
-    .strictMemorySafety(),
-]
+// docs/architecture.md says what each module is for. A module's directory is Sources/LAYER/NAME or Tests/LAYER/NAME.
 
-/// Where `CI` is set, a warning is an error.
-let settings = common + (Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)])
-
-/// Without what needs NIO, gRPC and BoringSSL: `scripts/test core` builds this in seconds, in a build folder of its own.
+/// Leaves out everything that needs NIO, gRPC or BoringSSL, so that `scripts/test core` builds quickly.
 let isCore = Context.environment["QUORATE_CORE"] != nil
 
-let optimised: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
-
-/// The modules that are optimised in debug builds too, because tests and simulations run them for millions of steps.
-/// Optimising a module more than doubles the time to compile it.
-let hotModules: Set = [
-    "Platform", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Histories", "Store", "HTTPServer",
-    "EmbeddedStore", "Recovery", "MemberCore", "Member", "Simulation",
-]
-
-func room(_ name: String, _ below: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: below, swiftSettings: settings + (hotModules.contains(name) ? optimised : []))
-}
-
-/// - Parameter isHot: Whether the tests themselves compute enough to be optimised.
-func tests(_ name: String, _ rooms: [Target.Dependency], exclude: [String] = [], isHot: Bool = false) -> Target {
-    .testTarget(name: name, dependencies: rooms, exclude: exclude, swiftSettings: settings + (isHot ? optimised : []))
-}
-
-let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
-let log: Target.Dependency = .product(name: "Logging", package: "swift-log")
-
-/// The rooms that need no network library, lowest floor first, and their tests.
-let core: [Target] = [
-    // Floor 1: what everything stands on.
-    .target(name: "CPlatform", linkerSettings: [.linkedLibrary("crypt")]),
-    room("Platform", ["CPlatform"]),
-    .systemLibrary(name: "CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
-    room("YAML", ["CLibYAML"]),
-    .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-    room("EtcdWire"),
-    room("Digests", isCore ? [] : [crypto]),
-    // Floor 2: the words that the rooms above share.
-    room("Domain", ["Platform", "YAML"]),
-    // Floor 3: formats, protocols, and the words users see.
-    room("Bolt", ["Platform", "CPlatform", "EtcdWire"]),
-    room("WriteAheadLog", ["Platform", "EtcdWire"]),
-    room("Raft", ["EtcdWire"]),
-    room("EtcdAPI", ["EtcdWire"]),
-    room("ClusterAPI", ["Platform", "Domain", "YAML"]),
-    room("Backups", ["Platform", "Domain", "EtcdWire", "YAML", "Digests"]),
-    room("Runtimes", ["Platform", "Domain", "CPlatform"]),
-    room("Histories", ["EtcdWire"]),
-    room("KineTable", ["Platform", "CSQLite"]),
-    .target(name: "CPages", exclude: ["report.html", "dashboard.html"]),
-    room("Pages", ["CPages"]),
-    // Floor 4: the state machine of the store, and controller machinery.
-    room("Store", ["Platform", "YAML", "EtcdWire", "Bolt"]),
-    room("Reconcile", ["Platform", "EtcdWire", "EtcdAPI", log]),
-    room("Drills", ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories"]),
-    room("Kubernetes", ["Platform", "YAML"]),
-    // Floor 5: the controller's memory, and what is read without one.
-    room(
-        "EmbeddedStore",
-        [
-            "Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store",
-            .product(name: "DequeModule", package: "swift-collections"),
-        ]),
-    room(
-        "Recovery",
-        ["Platform", "Domain", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Backups", "KineTable", "Store"]),
-    room("MemberCore", ["Platform", "YAML", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Store"]),
-    room("Gateway", ["Platform", "EtcdWire"]),
-    // Floor 6: what is decided, and the hands that carry it out.
-    room(
-        "Operator",
-        [
-            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Backups", "Runtimes", "Reconcile", "Recovery",
-            log,
-        ]),
-    // Floor 7: what other programs are told.
-    room("Monitoring", ["YAML", "Operator"]),
-    .target(name: "TestSupport", dependencies: ["Platform"], path: "Tests/TestSupport", swiftSettings: settings),
-    .target(
-        name: "FakeKubernetes", dependencies: ["Platform", "YAML", "Kubernetes"], path: "Tests/FakeKubernetes",
-        swiftSettings: settings),
-    tests("KubernetesTests", ["Platform", "YAML", "Kubernetes", "FakeKubernetes", "TestSupport"]),
-    tests("TidyTests", [], isHot: true),
-    tests("PlatformTests", ["Platform"]),
-    tests("YAMLTests", ["YAML"]),
-    tests("DomainTests", ["Platform", "Domain"]),
-    tests("EtcdWireTests", ["Platform", "EtcdWire"], isHot: true),
-    tests("DigestsTests", ["Digests"]),
-    tests("BoltTests", ["Platform", "Bolt", "TestSupport"], isHot: true),
-    tests("WriteAheadLogTests", ["Platform", "EtcdWire", "WriteAheadLog", "TestSupport"], isHot: true),
-    tests("RaftTests", ["EtcdWire", "Raft"], exclude: ["Scenarios"]),
-    tests("ClusterAPITests", ["Platform", "Domain", "YAML", "ClusterAPI"]),
-    tests("BackupsTests", ["Platform", "Domain", "Digests", "Backups"]),
-    tests(
-        "StoreTests",
-        ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "TestSupport"] + (isCore ? [] : ["EtcdClient"]),
-        // What is compared with etcd itself.
-        exclude: isCore ? ["DifferentialTests.swift", "ReplayTests.swift", "ReplayWorkload.swift"] : [], isHot: true),
-    tests("ReconcileTests", ["Reconcile", "Platform", "EtcdWire", "EtcdAPI", "EmbeddedStore", log, "TestSupport"]),
-    tests(
-        "EmbeddedStoreTests",
-        ["Platform", "EtcdWire", "EtcdAPI", "Bolt", "WriteAheadLog", "Store", "EmbeddedStore", "TestSupport"],
-        isHot: true),
-    tests("KineTableTests", ["Platform", "Domain", "CSQLite", "KineTable", "EtcdWire", "Bolt", "Recovery", "TestSupport"]),
-    tests("HistoriesTests", ["Platform", "EtcdWire", "Store", "Histories"], exclude: ["Histories"]),
-    tests(
-        "DrillsTests",
-        ["Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "ClusterAPI", "Histories", "Drills", "TestSupport"]),
-    tests("PagesTests", ["Platform", "YAML", "ClusterAPI", "Drills", "Pages", "TestSupport"]),
-    tests("GatewayTests", ["Platform", "EtcdWire", "Gateway"], exclude: ["Answers"]),
-    tests("MemberCoreTests", ["Platform", "EtcdWire", "Bolt", "WriteAheadLog", "Raft", "Store", "MemberCore"]),
-    tests(
-        "OperatorTests",
-        [
-            "Platform", "Domain", "CSQLite", "EtcdWire", "EtcdAPI", "ClusterAPI", "Digests", "Backups", "WriteAheadLog",
-            "Runtimes",
-            "Reconcile", "EmbeddedStore", "Recovery", "Operator", log, "TestSupport",
-        ]),
-    tests(
-        "MonitoringTests", ["Platform", "YAML", "ClusterAPI", "Operator", "Monitoring", "TestSupport"], exclude: ["Rules"]),
-]
-
-/// The rooms on the network, lowest floor first, and their tests.
-let network: [Target] = [
-    // Floor 3.
-    room(
-        "Certificates",
-        [
-            "Platform", crypto,
-            .product(name: "CryptoExtras", package: "swift-crypto"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOTLS", package: "swift-nio"),
-            .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            .product(name: "SwiftASN1", package: "swift-asn1"),
-            .product(name: "X509", package: "swift-certificates"),
-        ]),
-    // Floor 4.
-    room(
-        "HTTPServer",
-        [
-            "Platform", "Digests", "Certificates",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOWebSocket", package: "swift-nio"),
-            .product(name: "NIOHPACK", package: "swift-nio-http2"),
-            .product(name: "NIOSSL", package: "swift-nio-ssl"),
-        ]),
-    room(
-        "EtcdClient",
-        [
-            "Platform", "EtcdWire", "EtcdAPI", "Certificates",
-            .product(name: "GRPCCore", package: "grpc-swift-2"),
-            .product(name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport"),
-            .product(name: "NIOCore", package: "swift-nio"),
-        ]),
-    room("ObjectStorage", ["Platform", "Backups", crypto]),
-    // Floor 6.
-    room(
-        "Member",
-        [
-            "Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "Raft", "Certificates", "HTTPServer", "Store",
-            "MemberCore", "Gateway",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOSSL", package: "swift-nio-ssl"),
-        ]),
-    // Floor 7: the faces.
-    room(
-        "Console",
-        [
-            "Platform", "Domain", "YAML", "EtcdWire", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes",
-            "Digests", "Reconcile", "Kubernetes", "Operator", log,
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        ]),
-    room(
-        "Simulation",
-        [
-            "Platform", "Domain", "EtcdWire", "Digests", "EtcdAPI", "ClusterAPI", "Bolt", "Raft", "Store", "MemberCore",
+/// The modules of each layer, and what they import.
+let sources: KeyValuePairs<String, [Module]> = [
+    "Base": [
+        Module("EtcdWire"),
+        Module("Digests", isCore ? "" : "Crypto"),
+        Module("Platform", "CPlatform"),
+        Module("YAML", "CLibYAML"),
+        Module("Domain", "Platform YAML"),
+        Module("HTTPClients", "AsyncHTTPClient NIOCore"),
+        Module("Certificates", "Platform Crypto CryptoExtras NIOCore NIOSSL NIOTLS SwiftASN1 X509"),
+        Module("HTTPServer", "Certificates Digests Platform NIOCore NIOHPACK NIOHTTP1 NIOPosix NIOSSL NIOWebSocket"),
+    ],
+    "Etcd": [
+        Module("EtcdAPI", "EtcdWire"),
+        Module("Raft", "EtcdWire"),
+        Module("Bolt", "CPlatform Platform"),
+        Module("Gateway", "EtcdWire Platform"),
+        Module("WriteAheadLog", "EtcdWire Platform"),
+        Module("Store", "Bolt EtcdWire Platform YAML"),
+        Module("EtcdClient", "Certificates EtcdAPI EtcdWire GRPCCore GRPCNIOTransportHTTP2Posix NIOCore"),
+        Module("MemberCore", "Bolt Digests EtcdWire Platform Raft Store WriteAheadLog YAML"),
+        Module(
+            "Member",
+            "Bolt Certificates Digests EtcdWire Gateway HTTPServer MemberCore Platform Store WriteAheadLog NIOCore NIOHTTP1",
+            "NIOPosix NIOSSL"),
+    ],
+    "Backup": [
+        Module("KineTable", "CSQLite Platform"),
+        Module("Backups", "Digests Domain Platform YAML"),
+        Module("S3", "Backups Platform Crypto"),
+        Module("WALArchive", "Backups Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
+        Module("Recovery", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
+    ],
+    "Controller": [
+        Module("Resources", "Domain Platform YAML"),
+        Module("ClusterState", "Backups Domain EtcdWire Platform Resources Runtimes YAML"),
+        Module("Planning", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
+        Module("Monitoring", "Planning YAML"),
+        Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
+        Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
+        Module(
             "Operator",
-            "Histories", "Runtimes", "Reconcile", log,
-        ]),
-    room(
-        "Agents",
-        [
-            "Platform", "Domain", "YAML", "Digests", "Certificates", "HTTPServer", "EtcdAPI", "ClusterAPI", "Runtimes",
-            "Reconcile",
-            "Kubernetes", "Operator", log,
-            .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        ]),
-    // Floor 8: wiring.
-    .executableTarget(
-        name: "quorate",
-        dependencies: [
-            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Backups", "Certificates",
-            "Runtimes",
-            "Reconcile", "EmbeddedStore", "Recovery", "MemberCore", "Member", "HTTPServer", "Operator", "Console", "Agents",
-            "Simulation", "Drills", "Pages", "ObjectStorage", "Kubernetes", log,
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "NIOSSL", package: "swift-nio-ssl"),
-        ],
-        swiftSettings: settings),
-    .target(
-        name: "Mutations",
-        dependencies: ["Platform", "EtcdWire", "Digests", "Bolt", "WriteAheadLog", "HTTPServer", "Store", "Recovery"],
-        path: "Tests/Mutations", swiftSettings: settings),
-    tests(
-        "CertificatesTests",
-        [
-            "Platform", "Certificates", "TestSupport", .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ]),
-    tests(
-        "EtcdClientTests",
-        [
-            "Platform", "EtcdWire", "EtcdAPI", "Certificates", "EtcdClient", "TestSupport",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOEmbedded", package: "swift-nio"),
-        ]),
-    tests("ObjectStorageTests", ["Platform", "Backups", "ObjectStorage", "TestSupport"], isHot: true),
-    tests(
-        "QuorateTests",
-        [
-            "Platform", "Domain", "YAML", "ClusterAPI", "Certificates", "EtcdWire", "EtcdAPI", "EtcdClient", "Recovery",
-            "Reconcile",
-            "EmbeddedStore", "HTTPServer", "Operator", "Console", "Pages", "TestSupport", "quorate", log,
-            "Backups", "ObjectStorage", "Kubernetes", "FakeKubernetes", "Runtimes",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ]),
-    tests(
-        "HTTPServerTests",
-        [
-            "Platform", "Certificates", "HTTPServer", "TestSupport",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOHPACK", package: "swift-nio-http2"),
-        ]),
-    tests("RuntimesTests", ["Platform", "Domain", "Runtimes", "quorate", "TestSupport"]),
-    tests(
-        "RecoveryTests",
-        [
-            "Platform", "Domain", "YAML", "EtcdWire", "Bolt", "WriteAheadLog", "Backups", "Store", "Recovery", "Mutations",
-            "TestSupport",
-        ]),
-    tests(
-        "MemberTests",
-        [
-            "Platform", "EtcdWire", "Bolt", "WriteAheadLog", "EtcdAPI", "Certificates", "EtcdClient", "Raft", "HTTPServer",
-            "Store", "MemberCore", "Member", "Gateway", "Recovery", "TestSupport",
-            .product(name: "GRPCCore", package: "grpc-swift-2"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ]),
-    tests(
-        "AgentsTests",
-        [
-            "Platform", "Domain", "YAML", "ClusterAPI", "EmbeddedStore", "EtcdAPI", "Operator", "Reconcile", "Runtimes",
-            "Kubernetes",
-            "FakeKubernetes", "Agents", "Certificates", "TestSupport", "quorate", "Console", "EtcdWire", log,
-        ], exclude: ["Stored"]),
-    tests("SimulationTests", ["Platform", "Domain", "ClusterAPI", "Reconcile", "Operator", "Simulation", "TestSupport"]),
-    tests("PeerTests", ["Platform", "EtcdWire", "Store", "MemberCore", "Member", "TestSupport"]),
-    tests("RealClusterTests", ["Platform", "YAML", "EtcdWire", "Histories", "TestSupport"]),
-    // Clients see members through etcd's API alone; `quorate` is what they run.
-    tests("ChaosTests", ["Platform", "EtcdWire", "EtcdAPI", "EtcdClient", "Histories", "TestSupport", "quorate"]),
-    tests(
-        "ConsoleTests",
-        [
-            "Console", "ClusterAPI", "YAML", "Operator", "Reconcile", "Platform", "Domain", "EtcdWire", "EtcdAPI",
-            "EmbeddedStore",
-            "Kubernetes", "FakeKubernetes", "TestSupport", log,
-            .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        ]),
-    tests(
-        "EndToEndTests",
-        [
-            "Platform", "Domain", "YAML", "EtcdWire", "EtcdAPI", "Certificates", "EtcdClient", "ClusterAPI", "Backups",
-            "Reconcile",
-            "Operator", "HTTPServer", "Kubernetes", "FakeKubernetes", "TestSupport", "quorate", log,
-            .product(name: "AsyncHTTPClient", package: "async-http-client"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ], exclude: ["Stored"]),
+            "Backups ClusterState ControllerRuntime Domain EtcdAPI EtcdWire Planning Platform Recovery Resources Runtimes",
+            "WALArchive Logging"),
+        Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
+        Module(
+            "DisasterRecovery",
+            "Agents Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI Operator PKI Platform Resources",
+            "Runtimes"),
+        Module(
+            "APIServer",
+            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire HTTPServer Operator Planning Platform",
+            "Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
+    ],
+    "Runtimes": [
+        Module("Runtimes", "CPlatform Domain Platform"),
+        Module(
+            "Agents",
+            "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Operator Platform Resources",
+            "Runtimes AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
+    ],
+    "Kubernetes": [
+        Module("ManifestGenerator", "Resources YAML"),
+        Module(
+            "KubernetesClient", "Certificates Domain HTTPClients Platform YAML AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL"
+        ),
+        Module(
+            "KubernetesOperator",
+            "APIServer Agents Backups Certificates ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire",
+            "KubernetesClient Operator PKI Planning Platform Resources Runtimes S3 YAML AsyncHTTPClient Logging NIOCore",
+            "NIOHTTP1 NIOPosix"),
+    ],
+    "Testing": [
+        Module("Linearizability", "EtcdWire"),
+        Module(
+            "Simulation",
+            "Bolt ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire Linearizability MemberCore Operator Platform",
+            "Raft Resources Runtimes Store WALArchive Logging"),
+    ],
+    "CLI": [
+        Module("Pages", "CPages"),
+        Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
+        Module("Rendering", "Backups Domain Drills EtcdWire Platform Recovery Resources YAML ArgumentParser"),
+        Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Platform Rendering Resources Runtimes YAML"),
+        Module(
+            "Commands",
+            "APIServer Adoption Agents Backups CZlib Certificates ClusterState ControllerRuntime DisasterRecovery Domain",
+            "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator Member MemberCore",
+            "Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3 Simulation WALArchive YAML ArgumentParser",
+            "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
+        Module("quorate", "Commands"),
+    ],
+    "Deprecated": [
+        Module("ClusterAPI", "Resources"),
+        Module("Reconcile", "ControllerRuntime"),
+    ],
 ]
 
-/// Measurements. They need LMDB, so they are built only where asked for: by `scripts/benchmark`, and by CI.
-let benchmarks: [Target] = [
-    .systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]),
-    .executableTarget(
-        name: "Benchmarks",
-        dependencies: [
-            "CLMDB", "Platform", "EtcdWire", "EtcdAPI", "EtcdClient", "ClusterAPI", "Bolt", "Store", "EmbeddedStore",
-            "Operator", "Simulation",
-        ],
-        path: "Benchmarks/Sources/Benchmarks", swiftSettings: settings),
+/// Test targets, and the modules that they share.
+let tests: KeyValuePairs<String, [Module]> = [
+    "Base": [
+        Module("CertificatesTests", "Certificates Platform"),
+        Module("DigestsTests", "Digests"),
+        Module("DomainTests", "Domain Platform"),
+        Module("EtcdWireTests", "EtcdWire Platform"),
+        Module("HTTPServerTests", "Certificates HTTPServer Platform TestSupport NIOCore NIOHPACK NIOHTTP1 NIOPosix"),
+        Module("PlatformTests", "Platform"),
+        Module("YAMLTests", "YAML"),
+    ],
+    "Etcd": [
+        Module("BoltTests", "Bolt Platform TestSupport"),
+        Module("ChaosTests", "EtcdAPI EtcdClient EtcdWire Linearizability Platform TestSupport"),
+        Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOEmbedded"),
+        Module("GatewayTests", "EtcdWire Gateway Platform", exclude: ["Answers"]),
+        Module("MemberCoreTests", "Bolt EtcdWire MemberCore Platform Raft Store"),
+        Module(
+            "MemberTests",
+            "Bolt Certificates Domain EtcdAPI EtcdClient EtcdWire Gateway HTTPServer Member MemberCore Platform Recovery",
+            "Store TestSupport WriteAheadLog GRPCCore NIOCore NIOHTTP1 NIOPosix SwiftASN1 X509"),
+        Module("PeerTests", "EtcdWire Member MemberCore Platform Store TestSupport"),
+        Module("RaftTests", "EtcdWire Raft", exclude: ["Scenarios"]),
+        Module("RealClusterTests", "EtcdWire Linearizability Platform TestSupport YAML"),
+        Module(
+            "StoreTests", "Bolt EtcdAPI EtcdWire Platform Store TestSupport WriteAheadLog", isCore ? "" : "EtcdClient",
+            exclude: isCore ? ["DifferentialTests.swift", "ReplayTests.swift", "ReplayWorkload.swift"] : []),
+        Module("WriteAheadLogTests", "EtcdWire Platform TestSupport WriteAheadLog"),
+    ],
+    "Backup": [
+        Module("FakeBackupStore", "Backups Platform"),
+        Module("BackupsTests", "Backups Digests Domain FakeBackupStore Platform WALArchive"),
+        Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
+        Module(
+            "RecoveryTests",
+            "Backups Bolt Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport WALArchive",
+            "WriteAheadLog YAML"),
+        Module("S3Tests", "Backups Platform S3 TestSupport"),
+    ],
+    "Controller": [
+        Module("ControllerTestSupport", "EtcdAPI EtcdWire Logging"),
+        Module(
+            "APIServerTests",
+            "APIServer ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI EtcdWire Operator",
+            "Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 ServiceLifecycle"),
+        Module("ControllerRuntimeTests", "ControllerRuntime EmbeddedStore EtcdAPI EtcdWire Platform TestSupport Logging"),
+        Module("EmbeddedStoreTests", "Bolt EmbeddedStore EtcdAPI EtcdWire Platform Store TestSupport"),
+        Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
+        Module(
+            "OperatorTests",
+            "Backups CSQLite ClusterState ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire FakeBackupStore",
+            "Operator Planning Platform Recovery Resources Runtimes TestSupport WALArchive WriteAheadLog Logging"),
+        Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
+    ],
+    "Runtimes": [
+        Module(
+            "AgentsTests",
+            "Agents Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain EmbeddedStore",
+            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport Logging"),
+        Module("RuntimesTests", "Domain Platform Runtimes TestSupport"),
+    ],
+    "Kubernetes": [
+        Module("FakeKubernetes", "KubernetesClient Platform YAML"),
+        Module("KubernetesClientTests", "FakeKubernetes KubernetesClient Platform TestSupport YAML"),
+        Module(
+            "KubernetesOperatorTests",
+            "APIServer Agents Certificates ClusterState Commands ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
+            "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
+            "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
+    ],
+    "Testing": [
+        Module("Mutations", "Bolt Digests EtcdWire HTTPServer Platform Recovery Store WriteAheadLog"),
+        Module("TestSupport", "Platform"),
+        Module("LinearizabilityTests", "EtcdWire Linearizability Platform Store", exclude: ["Histories"]),
+        Module("SimulationTests", "ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),
+    ],
+    "CLI": [
+        Module(
+            "CommandsTests",
+            "APIServer Adoption Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain Drills",
+            "EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes HTTPServer KubernetesClient",
+            "KubernetesOperator ManifestGenerator Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport",
+            "YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+        Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
+        Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
+    ],
+    "Project": [
+        Module(
+            "EndToEndTests",
+            "Backups Commands ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer KubernetesClient",
+            "Operator Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix",
+            exclude: ["Stored"]),
+        Module("TidyTests"),
+    ],
 ]
-let hasBenchmarks = Context.environment["QUORATE_BENCHMARKS"] != nil
 
-/// What `core` needs.
-let coreLibraries: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
-    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+let cTargets: [Target] = [
+    .target(name: "CPlatform", path: "Sources/Base/CPlatform", linkerSettings: [.linkedLibrary("crypt")]),
+    .target(name: "CPages", path: "Sources/CLI/CPages", exclude: ["report.html", "dashboard.html"]),
+    .systemLibrary(name: "CLibYAML", path: "Sources/Base/CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(name: "CSQLite", path: "Sources/Base/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib", providers: [.apt(["zlib1g-dev"])]),
 ]
 
-let networkLibraries: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-    .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
-    .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
-    .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
-    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
-    .package(url: "https://github.com/grpc/grpc-swift-2", exact: "2.4.3"),
-    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", exact: "2.9.2"),
-    .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
+/// Each dependency at an exact version, and the products that we use.
+let libraries: [(url: String, version: Version, products: String)] = [
+    ("https://github.com/apple/swift-argument-parser", "1.8.2", "ArgumentParser"),
+    ("https://github.com/apple/swift-asn1", "1.7.4", "SwiftASN1"),
+    ("https://github.com/apple/swift-certificates", "1.21.1", "X509"),
+    ("https://github.com/apple/swift-collections", "1.6.0", "DequeModule"),
+    ("https://github.com/apple/swift-crypto", "4.5.2", "Crypto CryptoExtras"),
+    ("https://github.com/apple/swift-log", "1.16.2", "Logging"),
+    ("https://github.com/apple/swift-nio", "2.101.2", "NIOCore NIOEmbedded NIOHTTP1 NIOPosix NIOTLS NIOWebSocket"),
+    ("https://github.com/apple/swift-nio-http2", "1.46.0", "NIOHPACK"),
+    ("https://github.com/apple/swift-nio-ssl", "2.37.6", "NIOSSL"),
+    ("https://github.com/grpc/grpc-swift-2", "2.4.3", "GRPCCore"),
+    ("https://github.com/grpc/grpc-swift-nio-transport", "2.9.2", "GRPCNIOTransportHTTP2Posix"),
+    ("https://github.com/swift-server/async-http-client", "1.37.0", "AsyncHTTPClient"),
+    ("https://github.com/swift-server/swift-service-lifecycle", "2.13.0", "ServiceLifecycle UnixSignals"),
 ]
+
+/// Optimised in debug builds too, because tests and simulations run them for millions of steps. That more than doubles the
+/// time to compile a module.
+let hotModules = names(
+    "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
+    "MemberCore Member Simulation TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [
     .executable(name: "quorate", targets: ["quorate"]),
     .library(
-        name: "QuorateRooms", targets: ["Platform", "EtcdWire", "Bolt", "Store", "EmbeddedStore", "Operator", "Simulation"]),
+        name: "QuorateRooms",
+        targets: names("Platform EtcdWire Bolt Store EmbeddedStore Operator Simulation ClusterAPI Reconcile")),
     .library(name: "QuorateMutations", targets: ["Platform", "Mutations"]),
 ]
 
+// MARK: From the tables to the package
+
+struct Module {
+    let name: String
+    let imports: [String]
+    let exclude: [String]
+
+    /// - Parameter imports: Names, separated by spaces.
+    init(_ name: String, _ imports: String..., exclude: [String] = []) {
+        self.name = name
+        self.imports = names(imports.joined(separator: " "))
+        self.exclude = exclude
+    }
+}
+
+func names(_ lists: String...) -> [String] { lists.flatMap { $0.split(separator: " ").map(String.init) } }
+
+let settings: [SwiftSetting] =
+    [
+        .swiftLanguageMode(.v6),
+        .enableUpcomingFeature("ExistentialAny"),
+        .enableUpcomingFeature("InternalImportsByDefault"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+        .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+        .enableUpcomingFeature("InferIsolatedConformances"),
+        .strictMemorySafety(),
+    ] + (Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)])
+
+@MainActor func target(_ module: Module, in directory: String) -> Target {
+    let dependencies = module.imports.map { name -> Target.Dependency in
+        let url = libraries.first { names($0.products).contains(name) }?.url
+        return url?.split(separator: "/").last.map { .product(name: name, package: String($0)) } ?? .target(name: name)
+    }
+    let (name, path) = (module.name, "\(directory)/\(module.name)")
+    let settings = settings + (hotModules.contains(name) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
+    if name.hasSuffix("Tests") {
+        return .testTarget(name: name, dependencies: dependencies, path: path, exclude: module.exclude, swiftSettings: settings)
+    }
+    return ["quorate", "Benchmarks"].contains(name)
+        ? .executableTarget(name: name, dependencies: dependencies, path: path, swiftSettings: settings)
+        : .target(name: name, dependencies: dependencies, path: path, swiftSettings: settings)
+}
+
+let usedLibraries = libraries.filter { !isCore || ["DequeModule", "Logging"].contains($0.products) }
+var modules = [("Sources", sources), ("Tests", tests)].flatMap { root, layers in
+    layers.flatMap { layer, modules in modules.map { (module: $0, directory: "\(root)/\(layer)") } }
+}
+// Leave out each module that imports something which was left out.
+while isCore {
+    let present = Set(modules.map(\.module.name) + cTargets.map(\.name) + usedLibraries.map(\.products))
+    guard let index = modules.firstIndex(where: { !present.isSuperset(of: $0.module.imports) }) else { break }
+    modules.remove(at: index)
+}
+var targets = cTargets + modules.map { target($0.module, in: $0.directory) }
+
+// The benchmarks need LMDB, so only `scripts/benchmark` and CI build them.
+if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore {
+    let benchmarks = Module(
+        "Benchmarks", "Bolt CLMDB ClusterState EmbeddedStore EtcdAPI EtcdClient EtcdWire Operator Planning Platform Resources",
+        "Simulation Store")
+    targets.append(.systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]))
+    targets.append(target(benchmarks, in: "Benchmarks/Sources"))
+}
+
 let package = Package(
-    name: "quorate",
-    products: isCore ? [] : products,
-    dependencies: coreLibraries + (isCore ? [] : networkLibraries),
-    targets: core + (isCore ? [] : network + (hasBenchmarks ? benchmarks : []))
-)
+    name: "quorate", products: isCore ? [] : products,
+    dependencies: usedLibraries.map { .package(url: $0.url, exact: $0.version) }, targets: targets)

@@ -1,7 +1,9 @@
-internal import ClusterAPI
+internal import ClusterState
 internal import Foundation
 internal import Operator
+internal import Planning
 internal import Platform
+internal import Resources
 internal import Simulation
 internal import Synchronization
 

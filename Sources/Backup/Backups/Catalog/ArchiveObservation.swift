@@ -1,0 +1,75 @@
+public import Platform
+
+/// A place in a replicated log.
+public struct LogPosition: Sendable, Hashable {
+    public var index: UInt64
+    public var term: UInt64
+
+    public init(index: UInt64, term: UInt64) {
+        self.index = index
+        self.term = term
+    }
+}
+
+/// The state of the archive of a cluster's log.
+public struct ArchiveObservation: Sendable, Hashable {
+    /// The entry that the archive begins after, and its last.
+    public var base: LogPosition
+    public var position: LogPosition
+    /// The cluster that the archive is of, hexadecimal.
+    public var clusterID: String
+    /// When the archive began.
+    public var openedAt: Timestamp
+    /// Until then nothing that was committed is missing.
+    public var completeUntil: Timestamp?
+    /// The last entry of the oldest kept snapshot, and when it is first proven to have been there.
+    public var proof: TimeMark?
+    /// Why a new archive was begun after an earlier one. Entries between the two are missing.
+    public var began: String?
+    /// Why archiving is interrupted now.
+    public var failure: String?
+    /// What the watch stream reported and the archive lacks.
+    public var disagreement: String?
+    /// The revision that ``disagreement`` is about. A snapshot at or after it makes up for it.
+    public var disagreementRevision = Int64.max
+    /// Since when the first entry waits that this machine has and the archive lacks; nil where there is none.
+    public var lacksSince: Timestamp?
+    /// Where the archive is in a bucket: what this machine has of the log. Restores read both.
+    public var spool: SpooledLog?
+    /// What was archived, and is gone.
+    public var loss: LostLog?
+
+    public init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
+        self.base = base
+        self.position = position
+        self.clusterID = clusterID
+        self.openedAt = openedAt
+    }
+}
+
+/// A part of an archive that is gone from the backup store, and from this machine too.
+public struct LostLog: Sendable, Hashable {
+    /// A sentence without its full stop.
+    public var message: String
+    public var foundAt: Timestamp
+
+    public init(message: String, foundAt: Timestamp) {
+        self.message = message
+        self.foundAt = foundAt
+    }
+}
+
+/// How far the log of a cluster is archived on this machine.
+public struct SpooledLog: Sendable, Hashable {
+    /// Hexadecimal.
+    public var clusterID: String
+    public var position: LogPosition
+    /// Until then nothing that was committed is missing.
+    public var completeUntil: Timestamp?
+
+    public init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
+        self.clusterID = clusterID
+        self.position = position
+        self.completeUntil = completeUntil
+    }
+}

@@ -1,0 +1,281 @@
+internal import Glibc
+public import Platform
+internal import Synchronization
+
+/// A disk on which files of buckets can be read too: for paths that begin with `s3://` it asks their store, every other path it
+/// passes on. So whatever takes a path takes the URI of a file, or of a directory, in a bucket.
+///
+/// In a bucket, a directory is what has files below it. Nothing there can be changed through this disk. What was fetched is
+/// kept in a file of the disk that has no name, so that memory stays small and each byte is fetched once, however often and by
+/// how many it is read.
+public struct BackupDisk: Disk {
+    private let disk: any Disk
+    private var stores: any BackupStores
+    private let fetched: FetchedFiles
+    private var listings: Listings?
+    /// Whether files are opened as they were listed, without another look.
+    private var opensListed = false
+
+    /// - Parameters:
+    ///   - scratch: A directory of the disk, made where it is needed, with room for all that is read.
+    ///   - keeps: For how long what was fetched is kept after its file was closed. Nil for as long as this disk is there, as
+    ///     suits a command: then a directory, too, stays as it was when it was first looked at, and is listed once.
+    public init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
+        self.disk = disk
+        self.stores = stores
+        self.fetched = FetchedFiles(ScratchBlocks(scratch, disk), keeps: keeps)
+        self.listings = keeps == nil ? Listings() : nil
+    }
+
+    /// The same disk for one look at many files of a directory: that is listed once, and nothing else is asked about the files.
+    /// Whoever reads one that has changed since then fails.
+    package func forOneLook() -> BackupDisk {
+        var disk = self
+        disk.listings = Listings()
+        disk.opensListed = true
+        return disk
+    }
+
+    /// See ``BackupStores/reading(bucketOf:)``.
+    public func reading(bucketOf place: S3Place) -> BackupDisk {
+        var disk = self
+        disk.stores = self.stores.reading(bucketOf: place)
+        return disk
+    }
+
+    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        guard SnapshotLocation.isInBucket(path) else { return try self.disk.open(path, mode) }
+        guard case .read = mode else { throw DiskError("open", path, EROFS) }
+        let (files, name) = try self.place(path, "open")
+        let found =
+            try name.isEmpty
+            ? nil
+            : self.opensListed
+                ? self.file((files, name), path)
+                : DiskError.of("open", path) { () throws(BackupError) in try files.stat(name) }
+        guard let file = found else { throw DiskError("open", path, ENOENT) }
+        // No store has such files, and no place in one is past what can be counted.
+        guard (0...1 << 60).contains(file.size) else { throw DiskError("open", path, EFBIG) }
+        return StoredFile(path, self.fetched.open(file, of: files), self.fetched)
+    }
+
+    public func list(_ path: String) throws(DiskError) -> [String] {
+        guard SnapshotLocation.isInBucket(path) else { return try self.disk.list(path) }
+        let found = try self.below(try self.place(path, "list"), path, "list", onlyNames: true)
+        guard !found.files.isEmpty else { throw DiskError("list", path, ENOENT) }
+        var names: [String] = []
+        for file in found.files {
+            // The files are sorted, but `a-b` stands between `a` and `a/b`.
+            let name = file.name.utf8.dropFirst(found.prefix.utf8.count).prefix { $0 != UInt8(ascii: "/") }
+            if let name = String(name), !name.isEmpty, name != names.last { names.append(name) }
+        }
+        return Set(names).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    }
+
+    public func stat(_ path: String) throws(DiskError) -> FileInfo? {
+        guard SnapshotLocation.isInBucket(path) else { return try self.disk.stat(path) }
+        let place = try self.place(path, "stat")
+        if let file = try self.file(place, path) {
+            return FileInfo(isDirectory: false, size: file.size, modified: file.modified)
+        }
+        guard let newest = try self.below(place, path, "stat").files.map(\.modified).max() else { return nil }
+        return FileInfo(isDirectory: true, size: 0, modified: newest)
+    }
+
+    public func rename(_ from: String, to: String) throws(DiskError) {
+        try self.refuse("rename", from)
+        try self.refuse("rename", to)
+        try self.disk.rename(from, to: to)
+    }
+
+    public func remove(_ path: String) throws(DiskError) {
+        try self.refuse("remove", path)
+        try self.disk.remove(path)
+    }
+
+    public func makeDirectory(_ path: String) throws(DiskError) {
+        try self.refuse("mkdir", path)
+        try self.disk.makeDirectory(path)
+    }
+
+    public func syncDirectory(_ path: String) throws(DiskError) {
+        try self.refuse("fsync", path)
+        try self.disk.syncDirectory(path)
+    }
+
+    private func refuse(_ operation: String, _ path: String) throws(DiskError) {
+        if SnapshotLocation.isInBucket(path) { throw DiskError(operation, path, EROFS) }
+    }
+
+    /// The store of a path, and the name there; empty for all of the store.
+    private func place(_ path: String, _ operation: String) throws(DiskError) -> (files: any BackupFiles, name: String) {
+        try DiskError.of(operation, path) { () throws(BackupError) in
+            let (files, name) = try self.stores.files(at: try SnapshotLocation.inBucket(path))
+            return (files, name)
+        }
+    }
+
+    private func file(_ place: (files: any BackupFiles, name: String), _ path: String) throws(DiskError) -> BackupFile? {
+        if place.name.isEmpty { return nil }
+        if let known = self.listings?.files(place.name, of: place.files.uri) { return known.first { $0.name == place.name } }
+        return try DiskError.of("stat", path) { () throws(BackupError) in try place.files.stat(place.name) }
+    }
+
+    /// All files below a directory, and what their names begin with.
+    /// - Parameter onlyNames: Where no list is kept, a folder may stand for all that is in it: an archive has thousands of
+    ///   files.
+    private func below(
+        _ place: (files: any BackupFiles, name: String), _ path: String, _ operation: String, onlyNames: Bool = false
+    ) throws(DiskError) -> (files: [BackupFile], prefix: String) {
+        let prefix = place.name.isEmpty ? "" : "\(place.name)/"
+        if let known = self.listings?.files(prefix, of: place.files.uri) { return (known, prefix) }
+        let files = try DiskError.of(operation, path) { () throws(BackupError) in
+            try onlyNames && self.listings == nil ? place.files.entries(prefix) : place.files.list(prefix)
+        }
+        self.listings?.add(files, prefix, of: place.files.uri)
+        return (files, prefix)
+    }
+}
+
+/// The files of stores as they were listed, so that a look at each of a thousand files is not a thousand requests.
+private final class Listings: Sendable {
+    private struct Listing {
+        var uri: String
+        var prefix: String
+        /// Sorted by bytes.
+        var files: [BackupFile]
+    }
+
+    private let all = Mutex<[Listing]>([])
+
+    func add(_ files: [BackupFile], _ prefix: String, of uri: String) {
+        self.all.withLock { $0.append(Listing(uri: uri, prefix: prefix, files: files)) }
+    }
+
+    /// The files whose names begin so; nil where nobody has listed them.
+    func files(_ prefix: String, of uri: String) -> [BackupFile]? {
+        let listing = self.all.withLock { all in all.first { $0.uri == uri && prefix.hasPrefix($0.prefix) } }
+        guard let files = listing?.files else { return nil }
+        var (first, end) = (0, files.count)
+        while first < end {
+            let middle = (first + end) / 2
+            if files[middle].name.utf8.lexicographicallyPrecedes(prefix.utf8) { first = middle + 1 } else { end = middle }
+        }
+        return Array(files[first...].prefix { $0.name.utf8.starts(with: prefix.utf8) })
+    }
+}
+
+/// An open file of a store.
+private final class StoredFile: DiskFile {
+    let path: String
+    private let file: FetchedFile
+    private let files: FetchedFiles
+    private let isOpen = Atomic(true)
+    private let order = Mutex(ReadOrder())
+
+    init(_ path: String, _ file: FetchedFile, _ files: FetchedFiles) {
+        self.path = path
+        self.file = file
+        self.files = files
+    }
+
+    deinit {
+        self.end()
+    }
+
+    private func requireOpen(_ operation: String) throws(DiskError) {
+        guard self.isOpen.load(ordering: .relaxed) else { throw DiskError(operation, self.path, EBADF) }
+    }
+
+    private func end() {
+        if self.isOpen.exchange(false, ordering: .relaxed) { self.files.close(self.file) }
+    }
+
+    func size() throws(DiskError) -> Int64 {
+        try self.requireOpen("fstat")
+        return self.file.size
+    }
+
+    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+        try self.requireOpen("read")
+        guard offset >= 0 else { throw DiskError("read", self.path, EINVAL) }
+        var bytes: [UInt8] = []
+        var (position, rest) = (offset, min(Int64(max(0, count)), max(0, self.file.size - offset)))
+        while rest > 0 {
+            let block = position / ScratchBlocks.size
+            let ahead = self.order.withLock { $0.ahead(of: block) }
+            let start = position - block * ScratchBlocks.size
+            let part = try self.file.read(
+                block, at: start, count: Int(min(rest, ScratchBlocks.size - start)), ahead: ahead, path: self.path)
+            if bytes.isEmpty { bytes = part } else { bytes += part }
+            (position, rest) = (position + Int64(part.count), rest - Int64(part.count))
+        }
+        return bytes
+    }
+
+    func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) { throw DiskError("write", self.path, EROFS) }
+    func truncate(to size: Int64) throws(DiskError) { throw DiskError("ftruncate", self.path, EROFS) }
+    func allocate(to size: Int64) throws(DiskError) { throw DiskError("fallocate", self.path, EROFS) }
+    func sync() throws(DiskError) { throw DiskError("fdatasync", self.path, EROFS) }
+    func tryLock() throws(DiskError) -> Bool { throw DiskError("lock", self.path, EROFS) }
+
+    func close() throws(DiskError) {
+        try self.requireOpen("close")
+        self.end()
+    }
+}
+
+/// How many blocks a reader will want: more, the longer it has read in order.
+struct ReadOrder {
+    /// Blocks that are fetched at once at most. They are in memory on their way.
+    static let most = 4
+
+    private var last: Int64 = -1
+    private var count = 1
+
+    /// - Returns: How many blocks to fetch, with this one, if it is not there yet.
+    mutating func ahead(of block: Int64) -> Int {
+        if block == self.last { return self.count }
+        self.count = block == self.last + 1 && self.last >= 0 ? min(self.count * 2, Self.most) : 1
+        self.last = block
+        return self.count
+    }
+}
+
+extension DiskError {
+    /// A failure with the system's words for its number.
+    package init(_ operation: String, _ path: String, _ code: Int32) {
+        let words = unsafe strerror(code)
+        self.init(
+            operation: operation, path: path, code: code,
+            reason: unsafe words.map { unsafe String(cString: $0) } ?? "error \(code)")
+    }
+
+    /// Whether it is about a file of a backup store that does not answer, and may soon do so again.
+    public var isStoreAway: Bool { self.code == EAGAIN && SnapshotLocation.isInBucket(self.path) }
+
+    /// What a store said, in its own words, with the error number that comes nearest.
+    public init(_ operation: String, _ path: String, _ error: BackupError) {
+        let code =
+            switch error.code {
+            case .notFound: ENOENT
+            case .denied: EACCES
+            case .refused: EINVAL
+            case .conflict: ESTALE
+            case .full: ENOSPC
+            case .unavailable: EAGAIN
+            case .incomplete, .damaged, .disk: EIO
+            }
+        // Whoever prints this names the path already.
+        let place = "\(path): "
+        let reason = error.message.hasPrefix(place) ? String(error.message.dropFirst(place.count)) : error.message
+        self.init(operation: operation, path: path, code: code, reason: reason)
+    }
+
+    /// Runs a call of a store with its errors as a disk's.
+    package static func of<Value>(
+        _ operation: String, _ path: String, _ call: () throws(BackupError) -> Value
+    ) throws(DiskError) -> Value {
+        do throws(BackupError) { return try call() } catch { throw DiskError(operation, path, error) }
+    }
+}

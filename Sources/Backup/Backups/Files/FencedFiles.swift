@@ -1,0 +1,86 @@
+package import Platform
+
+extension StoreWriter {
+    /// Checks that the store was not taken from this writer. Blocks.
+    /// - Throws: ``BackupError/Code/refused`` if it was.
+    public func requireOwnership(of files: any BackupFiles) throws(BackupError) {
+        guard let conflict = try StoreOwners(reading: files)[self.uid]?.conflict(with: self) else { return }
+        throw BackupError(conflict, in: files.uri)
+    }
+}
+
+extension BackupError {
+    public init(_ conflict: OwnershipConflict, in store: String) {
+        self.init(.refused, "\(store): not written, because \(conflict)")
+    }
+}
+
+/// The files of a backup store for one writer. Ownership is checked before every change, because the listing that led to the
+/// change may be a minute old, and an upload may take longer than that.
+package struct FencedFiles: BackupFiles {
+    let files: any BackupFiles
+    let writer: StoreWriter
+
+    package init(files: any BackupFiles, writer: StoreWriter) {
+        self.files = files
+        self.writer = writer
+    }
+
+    package var uri: String { self.files.uri }
+
+    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] { try self.files.list(prefix) }
+    package func entries(_ folder: String) throws(BackupError) -> [BackupFile] { try self.files.entries(folder) }
+    package func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.files.stat(name) }
+    package func freeBytes() -> Int64? { self.files.freeBytes() }
+
+    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.files.read(name, at: offset, count: count)
+    }
+
+    package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.files.read(file, at: offset, count: count)
+    }
+
+    @discardableResult
+    package func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+        try self.owned().put(name, bytes, if: condition)
+    }
+
+    package func upload(_ name: String) throws(BackupError) -> any BackupUpload {
+        FencedUpload(try self.owned().upload(name), into: self)
+    }
+
+    package func remove(_ names: [String]) throws(BackupError) {
+        if !names.isEmpty { try self.owned().remove(names) }
+    }
+
+    package func sweep() throws(BackupError) { try self.owned().sweep() }
+    package func retire(_ folder: String) throws(BackupError) { try self.owned().retire(folder) }
+
+    package func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
+        try self.owned().removeLeftovers(files, of: mark, newest: newest)
+    }
+
+    fileprivate func owned() throws(BackupError) -> any BackupFiles {
+        try self.writer.requireOwnership(of: self.files)
+        return self.files
+    }
+}
+
+private final class FencedUpload: BackupUpload {
+    private let upload: any BackupUpload
+    private let files: FencedFiles
+
+    init(_ upload: any BackupUpload, into files: FencedFiles) {
+        self.upload = upload
+        self.files = files
+    }
+
+    func write(_ bytes: [UInt8]) throws(BackupError) { try self.upload.write(bytes) }
+    func abandon() { self.upload.abandon() }
+
+    func commit() throws(BackupError) -> BackupFile {
+        _ = try self.files.owned()
+        return try self.upload.commit()
+    }
+}

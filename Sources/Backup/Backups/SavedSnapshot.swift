@@ -1,0 +1,115 @@
+internal import Digests
+public import Platform
+
+/// A snapshot file as etcd's clients save it: the database image, and then the 32 bytes of its SHA-256.
+///
+/// Format: etcd, `client/v3/snapshot`. The image has a whole number of 512-byte sectors, so the size shows whether there is a
+/// hash.
+public enum SavedSnapshot {
+    /// Bytes of the trailing hash.
+    public static let hashSize = 32
+
+    /// Bytes of the image in a file of this size, or nil where the size is not that of a snapshot with its hash.
+    public static func imageSize(ofFile size: Int64) -> Int64? {
+        size > Int64(self.hashSize) && size % 512 == Int64(self.hashSize) ? size - Int64(self.hashSize) : nil
+    }
+
+    /// Reads the whole file and compares the image with the hash after it. Blocks.
+    /// - Parameters:
+    ///   - takesDatabase: Whether to accept a bare database such as `member/snap/db`, which has no hash.
+    ///   - progress: Called after every mebibyte with the bytes read and the file's size.
+    /// - Returns: The file's size, and the hash in hexadecimal.
+    public static func verify(
+        _ path: String, _ disk: any Disk, takesDatabase: Bool = false,
+        progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
+    ) throws(BackupError) -> (sizeBytes: Int64, sha256: String) {
+        do {
+            let file = try disk.open(path, .read)
+            defer { try? file.close() }
+            let size = try file.size()
+            let isBare = takesDatabase && size > 0 && size % 512 == 0
+            guard isBare || self.imageSize(ofFile: size) != nil else { throw Self.wrongSize(path, size) }
+            var hash = TrailingHash(size: isBare ? 0 : self.hashSize)
+            while hash.count < size {
+                let bytes = try file.read(at: hash.count, count: 1 << 20)
+                guard !bytes.isEmpty else {
+                    throw BackupError(
+                        .damaged, "\(path): at byte \(hash.count): the file ends here, but should have \(size) bytes")
+                }
+                hash.update(bytes)
+                progress?(min(hash.count, size), size)
+            }
+            return (size, isBare ? hash.value : try hash.check(path))
+        } catch {
+            throw BackupError(wrapping: error)
+        }
+    }
+
+    static func wrongSize(_ path: String, _ size: Int64) -> BackupError {
+        BackupError(
+            .damaged,
+            "\(path): at byte \(size): the file ends here, but a snapshot is whole sectors of 512 bytes and a hash of 32")
+    }
+}
+
+/// Hashes all bytes of a stream but the last 32, which are the expected hash.
+struct TrailingHash {
+    /// Bytes of the hash at the end; 0 where there is none.
+    private let size: Int
+    private var hasher = SHA256()
+    private var tail: [UInt8] = []
+    /// Bytes so far, the last 32 included.
+    private(set) var count: Int64 = 0
+
+    init(size: Int = SavedSnapshot.hashSize) {
+        self.size = size
+    }
+
+    /// The hash so far, in hexadecimal.
+    var value: String { hexadecimal(self.hasher.finalize()) }
+
+    mutating func update(_ bytes: [UInt8]) {
+        self.count += Int64(bytes.count)
+        self.tail += bytes
+        let settled = self.tail.count - self.size
+        guard settled > 0 else { return }
+        unsafe self.tail.withUnsafeBytes { buffer in
+            unsafe self.hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<settled]))
+        }
+        self.tail.removeFirst(settled)
+    }
+
+    /// Compares the last 32 bytes with the hash of all before them, which is returned in hexadecimal.
+    func check(_ path: String) throws(BackupError) -> String {
+        let hash = self.hasher.finalize()
+        guard hash == self.tail else {
+            let image = self.count - Int64(self.tail.count)
+            throw BackupError(
+                .damaged,
+                "\(path): at byte \(image): the stored hash is \(hexadecimal(self.tail)), but the \(image) bytes before it "
+                    + "hash to \(hexadecimal(hash))"
+            )
+        }
+        return hexadecimal(hash)
+    }
+}
+
+/// SHA-256 in hexadecimal.
+package func sha256(_ bytes: some Sequence<UInt8>) -> String {
+    hexadecimal(SHA256.hash(Array(bytes)))
+}
+
+extension BackupError {
+    public init(_ error: DiskError) {
+        self.init(error.isStoreAway ? .unavailable : .disk, error.description)
+    }
+
+    /// Turns an error of the disk into a `BackupError`; a `BackupError` stays as it is.
+    package init(wrapping error: any Error) {
+        switch error {
+        case let error as BackupError: self = error
+        case let error as DiskError: self.init(error)
+        default: self.init(.damaged, "\(error)")
+        }
+    }
+}

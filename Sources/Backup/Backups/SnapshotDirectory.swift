@@ -1,0 +1,285 @@
+internal import Platform
+internal import YAML
+
+/// The files of a store of snapshots, and the rules by which they are whole. Every call blocks.
+///
+/// `NAME.snapshot` is the file as etcd's own tools read it, `NAME.manifest.json` describes it, and `chain.json` lists what was
+/// removed on purpose. `.NAME.manifest.json.tmp` says that a snapshot is being written: it is there before the snapshot has its
+/// name, and goes once the manifest has its own. `.NAME.owner` says which cluster owns a snapshot, and overrides its manifest,
+/// which cannot change: the next manifest holds its hash.
+package struct SnapshotDirectory: Sendable {
+    static let snapshotSuffix = ".snapshot"
+    static let manifestSuffix = ".manifest.json"
+    static let ownerSuffix = ".owner"
+    static let chainName = "chain.json"
+    /// The folder of the archived log. It holds no snapshots.
+    package static let archiveName = "archive/"
+    /// The largest size of a manifest, in bytes.
+    private static let maximumManifestSize: Int64 = 1 << 20
+    /// How often a change is tried again because others have changed the store meanwhile.
+    static let attempts = 20
+
+    let files: any BackupFiles
+    /// What the paths of its files begin with, for `disk` and for messages.
+    let path: String
+    let disk: any Disk
+    let known: KnownManifests
+
+    /// A manifest, and the SHA-256 of its file.
+    struct Link: Sendable, Hashable {
+        var manifest: SnapshotManifest
+        var sha256: String
+    }
+
+    /// What the store holds.
+    struct Catalog: Sendable {
+        /// Every manifest that can be read, whether or not its snapshot is whole.
+        var links: [String: Link] = [:]
+        /// The names of all manifests.
+        var manifests: Set<String> = []
+        /// The names whose snapshot is whole, oldest first.
+        var whole: [String] = []
+        var damaged: [String: String] = [:]
+        /// Hashes of the manifests that were removed on purpose, by name.
+        var pruned: Set<Pruned> = []
+        /// The file that lists them.
+        var chain: BackupFile?
+        /// Snapshot files that no manifest describes.
+        var orphans: [String: BackupFile] = [:]
+        /// What says that a snapshot is being written, by the snapshot's name.
+        var marks: [String: BackupFile] = [:]
+        /// The snapshots that have an owner mark.
+        var owned: Set<String> = []
+        /// When the newest file was written.
+        var newest = Timestamp(nanoseconds: .min)
+        /// Whether somebody changed the store while it was looked at.
+        var isMoving = false
+
+        var listing: SnapshotListing {
+            SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+        }
+
+        /// The newest manifest, which the next one will follow.
+        var head: Link? {
+            let followed = Set(self.links.values.map(\.manifest.previous))
+            let last = self.links.values.filter { !followed.contains($0.sha256) }.map(\.manifest).oldestFirst.last
+            return last.flatMap { self.links[$0.name] }
+        }
+
+        func wasPruned(_ name: String) -> Bool { self.pruned.contains { $0.name == name } }
+    }
+
+    /// A manifest that was removed on purpose.
+    struct Pruned: Sendable, Hashable {
+        var name: String
+        var sha256: String
+    }
+
+    static func snapshot(_ name: String) -> String { "\(name)\(self.snapshotSuffix)" }
+    static func manifest(_ name: String) -> String { "\(name)\(self.manifestSuffix)" }
+    static func mark(_ name: String) -> String { ".\(name)\(self.manifestSuffix).tmp" }
+    static func owner(_ name: String) -> String { ".\(name)\(self.ownerSuffix)" }
+
+    func path(_ file: String) -> String { "\(self.path)/\(file)" }
+    func uri(_ name: String) -> String { "\(self.files.uri)/\(Self.snapshot(name))" }
+
+    // MARK: Looking
+
+    /// Lists the store, checks the size of every snapshot, and reads every manifest that is new or changed; see
+    /// ``KnownManifests``.
+    /// - Parameter readsAll: Whether manifests that look as before are read as well.
+    func catalog(readsAll: Bool = false) throws(BackupError) -> Catalog {
+        let before = readsAll ? KnownManifests.Directory() : self.known[self.path]
+        var attempt = 1
+        while true {
+            let entries = try self.files.entries("").filter { $0.name != Self.archiveName }
+            let files = Dictionary(entries.map { ($0.name, Self.identity($0)) }) { $1 }
+            if let catalog = before.catalog, before.files == files { return catalog }
+            let catalog = try self.catalog(of: entries, files, before)
+            if catalog.isMoving, attempt < 3 {
+                attempt += 1
+                continue
+            }
+            // What was wrong may have been the disk's mood: it is looked at again.
+            let isSound = catalog.damaged.isEmpty && !catalog.isMoving
+            self.known.keep(
+                KnownManifests.Directory(files: files, links: catalog.links, catalog: isSound ? catalog : nil), at: self.path)
+            return catalog
+        }
+    }
+
+    /// What has to stay for a file to count as unchanged. Of one that is being written its name is all that counts.
+    private static func identity(_ file: BackupFile) -> BackupFile {
+        let isWritten = file.name.hasPrefix(".") && (file.name.hasSuffix(".partial") || file.name.hasSuffix(".tmp"))
+        guard isWritten, !file.name.hasSuffix("\(Self.manifestSuffix).tmp") else { return file }
+        return BackupFile(name: file.name, size: 0, modified: Timestamp(seconds: 0), tag: "")
+    }
+
+    private func catalog(
+        of entries: [BackupFile], _ files: [String: BackupFile], _ before: KnownManifests.Directory
+    ) throws(BackupError) -> Catalog {
+        var catalog = Catalog()
+        catalog.manifests = Set(entries.compactMap { Self.name(in: $0.name, "", Self.manifestSuffix) })
+        for entry in entries {
+            catalog.newest = max(catalog.newest, entry.modified)
+            if entry.name.hasPrefix(".") {
+                if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
+                if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
+            } else if entry.name == Self.chainName {
+                try self.readChain(entry, into: &catalog)
+            } else if let name = Self.name(in: entry.name, "", Self.manifestSuffix) {
+                try self.addManifest(name, files, before, to: &catalog)
+            } else if let name = Self.name(in: entry.name, "", Self.snapshotSuffix) {
+                if !catalog.manifests.contains(name) { catalog.orphans[name] = entry }
+            } else {
+                let name = entry.name.hasSuffix("/") ? String(entry.name.dropLast()) : entry.name
+                catalog.damaged[name] = "is not a file of a snapshot directory"
+            }
+        }
+        // A snapshot that is being written or removed is neither listed nor damaged.
+        for name in catalog.orphans.keys.sorted() where catalog.marks[name] == nil && !catalog.wasPruned(name) {
+            if try self.isOnItsWay(name) {
+                catalog.isMoving = true
+            } else {
+                catalog.damaged[Self.snapshot(name)] = "no manifest describes it: it was put here by other means"
+            }
+        }
+        try self.checkChain(&catalog)
+        catalog.whole = catalog.whole.compactMap { catalog.links[$0]?.manifest }.oldestFirst.map(\.name)
+        return catalog
+    }
+
+    private static func name(in file: String, _ prefix: String, _ suffix: String) -> String? {
+        guard file.hasPrefix(prefix), file.hasSuffix(suffix), file.utf8.count >= prefix.utf8.count + suffix.utf8.count else {
+            return nil
+        }
+        return String(file.dropFirst(prefix.count).dropLast(suffix.count))
+    }
+
+    /// Whether a snapshot without mark and manifest has got either since they were listed, or is gone. The mark is asked for
+    /// first: it goes only once the manifest is there.
+    private func isOnItsWay(_ name: String) throws(BackupError) -> Bool {
+        for file in [Self.mark(name), Self.manifest(name)] where try self.isThere(file, ifUnknown: false) { return true }
+        return try !self.isThere(Self.snapshot(name), ifUnknown: true)
+    }
+
+    /// A disk that does not tell is no reason to list nothing; a store that does not answer is.
+    private func isThere(_ file: String, ifUnknown: Bool) throws(BackupError) -> Bool {
+        do throws(BackupError) {
+            return try self.files.stat(file) != nil
+        } catch {
+            if error.isPassing { throw error }
+            return ifUnknown
+        }
+    }
+
+    /// A damaged file is named, and the others are still listed.
+    private func addManifest(
+        _ name: String, _ files: [String: BackupFile], _ before: KnownManifests.Directory, to catalog: inout Catalog
+    ) throws(BackupError) {
+        let (file, mark) = (Self.manifest(name), Self.owner(name))
+        let isSame = files[file]?.tag != "" && files[file] == before.files[file] && files[mark] == before.files[mark]
+        do throws(BackupError) {
+            let link = if isSame, let link = before.links[name] { link } else { try self.readLink(name, files) }
+            let manifest = link.manifest
+            catalog.links[name] = link
+            var snapshot = files[Self.snapshot(name)]
+            if snapshot?.tag ?? "" == "" { snapshot = try self.files.stat(Self.snapshot(name)) }
+            guard let snapshot else {
+                throw BackupError(.damaged, "\(self.path(Self.snapshot(name))): is missing, though its manifest is here")
+            }
+            guard snapshot.size == manifest.sizeBytes else {
+                let path = self.path(Self.snapshot(name))
+                throw BackupError(
+                    .damaged, "\(path): has \(snapshot.size) bytes, not the \(manifest.sizeBytes) of its manifest")
+            }
+            catalog.whole.append(name)
+        } catch {
+            if error.isPassing { throw error }
+            if try self.isThere(file, ifUnknown: true) {
+                catalog.damaged[file] = error.message
+            } else {
+                // Removed since it was listed.
+                catalog.links[name] = nil
+                catalog.isMoving = true
+            }
+        }
+    }
+
+    private func readLink(_ name: String, _ files: [String: BackupFile]) throws(BackupError) -> Link {
+        let path = self.path(Self.manifest(name))
+        let bytes = try self.read(Self.manifest(name))
+        var manifest = try SnapshotManifest(decoding: bytes, of: path, uri: self.uri(name))
+        if files[Self.owner(name)] != nil {
+            manifest.labels.uid = String(decoding: try self.read(Self.owner(name)), as: UTF8.self)
+        }
+        guard manifest.name == name else {
+            throw BackupError(.damaged, "\(path): describes \(manifest.name), which does not match its name")
+        }
+        return Link(manifest: manifest, sha256: Backups.sha256(bytes))
+    }
+
+    private func readChain(_ file: BackupFile, into catalog: inout Catalog) throws(BackupError) {
+        catalog.chain = file
+        let path = self.path(Self.chainName)
+        do throws(BackupError) {
+            let object = try SealedText.read(try self.read(Self.chainName), of: path)
+            for element in object["pruned"]?.sequence ?? [] {
+                let reader = FieldReader(object: element, path: path)
+                catalog.pruned.insert(Pruned(name: try reader.text("name"), sha256: try reader.text("manifest")))
+            }
+        } catch {
+            if error.isPassing { throw error }
+            catalog.damaged[Self.chainName] = error.message
+        }
+    }
+
+    /// Each manifest holds the hash of the one before it. A predecessor may be missing only if it was removed on purpose. A
+    /// changed one is damaged.
+    private func checkChain(_ catalog: inout Catalog) throws(BackupError) {
+        for link in catalog.links.values.sorted(by: { SnapshotManifest.isOlder($0.manifest, $1.manifest) }) {
+            let (name, expected) = (link.manifest.previousName, link.manifest.previous)
+            guard !expected.isEmpty, catalog.links[name]?.sha256 != expected,
+                !catalog.pruned.contains(Pruned(name: name, sha256: expected))
+            else { continue }
+            let file = Self.manifest(name)
+            guard catalog.manifests.contains(name) else {
+                if try self.isThere(file, ifUnknown: false) {
+                    catalog.isMoving = true
+                    continue
+                }
+                catalog.damaged[file] =
+                    "is missing, though \(link.manifest.name) follows it and it was not removed by retention"
+                continue
+            }
+            catalog.whole.removeAll { $0 == name }
+            catalog.damaged[file] =
+                catalog.damaged[file] ?? "was changed after the next snapshot, \(link.manifest.name), was linked to it"
+        }
+    }
+
+    /// Reads a small file whole.
+    func read(_ file: String) throws(BackupError) -> [UInt8] {
+        let bytes = try self.files.read(file, at: 0, count: Int(Self.maximumManifestSize) + 1)
+        guard bytes.count <= Self.maximumManifestSize else { throw Self.tooLarge(self.path(file), nil) }
+        return bytes
+    }
+
+    static func read(_ path: String, _ disk: any Disk) throws -> [UInt8] {
+        let file = try disk.open(path, .read)
+        defer { try? file.close() }
+        let size = try file.size()
+        guard size <= self.maximumManifestSize else { throw self.tooLarge(path, size) }
+        return try file.read(at: 0, count: Int(size))
+    }
+
+    private static func tooLarge(_ path: String, _ size: Int64?) -> BackupError {
+        let found = size.map { "has \($0) bytes, " } ?? "has "
+        return BackupError(.damaged, "\(path): \(found)more than the \(self.maximumManifestSize) of a manifest")
+    }
+}
+
+extension BackupError {
+    /// Whether it says nothing about the files, only that the store cannot be asked now.
+    package var isPassing: Bool { self.code == .unavailable || self.code == .denied }
+}

@@ -1,0 +1,147 @@
+internal import Domain
+internal import Glibc
+public import Platform
+
+/// Where a snapshot file is: a path of this machine, a `file:` URI of one, or the `s3:` URI of a file in a bucket.
+public struct SnapshotLocation: Sendable, Hashable {
+    /// Absolute. Of a file in a bucket its URI, which a ``BackupDisk`` takes for a path.
+    public var path: String
+
+    /// - Parameter path: A relative path starts at the current directory.
+    public init(path: String) {
+        self.path = Self.absolute(path)
+    }
+
+    /// `s3://…` as it is; `file:///…` with every byte but those that a path commonly has percent-encoded.
+    public var uri: String {
+        Self.isInBucket(self.path) ? self.path : "file://" + PercentEncoding.path(self.path)
+    }
+
+    /// Reads `file:///…`, `file://localhost/…`, `s3://BUCKET/…`, or a path.
+    public static func parse(_ text: String) throws(BackupError) -> SnapshotLocation {
+        if let kind = BucketKind(uri: text) {
+            let uri = try Self.inBucket(text)
+            guard uri.dropFirst(kind.uriPrefix.count).contains("/") else {
+                throw BackupError(.refused, "\(text): names a bucket and no file in it: \(kind.uriPrefix)BUCKET/NAME.snapshot")
+            }
+            return SnapshotLocation(path: uri)
+        }
+        guard let path = try Self.path(of: text) else { return SnapshotLocation(path: try Self.checked(text[...], text)) }
+        guard path.hasPrefix("/") else {
+            throw BackupError(.refused, "\(text): a file URI names an absolute path of this machine: file:///…")
+        }
+        return SnapshotLocation(path: try Self.checked(path[...], text))
+    }
+
+    /// The decoded path of a URI, or nil where the text is no URI.
+    private static func path(of text: String) throws(BackupError) -> String? {
+        guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")), text[colon...].hasPrefix("://") else { return nil }
+        let scheme = text[..<colon].lowercased()
+        guard scheme == "file" else {
+            throw BackupError(
+                .refused, "\(text): snapshots are read from paths, file:// and \(BucketKind.uriPrefixes), not from \(scheme)://"
+            )
+        }
+        var rest = text[colon...].dropFirst(3)
+        if rest.hasPrefix("localhost/") { rest = rest.dropFirst("localhost".count) }
+        let (decoded, isValid) = PercentEncoding.decode(rest.utf8)
+        guard isValid else { throw BackupError(.refused, "\(text): % must be followed by two hexadecimal digits") }
+        guard let path = String(validating: decoded, as: UTF8.self) else {
+            throw BackupError(.refused, "\(text): the path is not UTF-8")
+        }
+        return path
+    }
+
+    /// Whether a path or URI is that of something in a bucket.
+    public static func isInBucket(_ path: String) -> Bool {
+        BucketKind(uri: path) != nil
+    }
+
+    /// The one form of a URI of a bucket, or of a file or directory in it: without `/` at its end. Names are taken as they are:
+    /// in URIs of buckets nothing is percent-encoded.
+    public static func inBucket(_ text: String) throws(BackupError) -> String {
+        guard let scheme = BucketKind(uri: text)?.uriPrefix else {
+            throw BackupError(.refused, "\(text): expected a URI that begins with \(BucketKind.uriPrefixes)")
+        }
+        var parts = text.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false)[...]
+        let bucket = parts.popFirst() ?? ""
+        // Stores differ in what else they allow; what has an `@` or `:` is the address of a machine.
+        guard !bucket.isEmpty, bucket.utf8.allSatisfy(self.isOfBucketName), bucket != ".", bucket != ".." else {
+            throw BackupError(
+                .refused, "\(text): \(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\"")
+        }
+        while parts.last?.isEmpty == true { parts.removeLast() }
+        for part in parts where ["", ".", ".."].contains(part) {
+            throw BackupError(.refused, "\(text): expected a name between two \"/\", not \"\(part)\"")
+        }
+        let uri = scheme + ([bucket] + parts).joined(separator: "/")
+        guard !uri.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }), uri.utf8.count <= 1024 else {
+            throw BackupError(.refused, "\"\(text)\" names no file: it is too long, or has control characters")
+        }
+        return uri
+    }
+
+    private static func isOfBucketName(_ byte: UInt8) -> Bool {
+        switch byte {
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"):
+            true
+        default: false
+        }
+    }
+
+    private static func checked(_ path: Substring, _ text: String) throws(BackupError) -> String {
+        guard !path.isEmpty, !path.utf8.contains(0), path.utf8.count <= 4096 else {
+            throw BackupError(.refused, "\"\(text)\" names no snapshot file")
+        }
+        return String(path)
+    }
+
+    static func absolute(_ path: String) -> String {
+        guard !path.hasPrefix("/"), !self.isInBucket(path), let here = unsafe getcwd(nil, 0) else { return path }
+        defer { unsafe free(here) }
+        let relative = path.hasPrefix("./") ? path.dropFirst(2) : path[...]
+        return unsafe "\(String(cString: here))/\(relative)"
+    }
+
+    /// The manifest of the snapshot here. Where it is a bare file, such as `etcdctl snapshot save` makes, or a database as
+    /// members keep it, what a manifest would say is read from the file itself: its name, and its time of change, stand for the
+    /// labels. Either way the whole file is read and checked first.
+    public func verified(
+        _ disk: any Disk, inspect: @escaping SnapshotInspection
+    ) async throws(BackupError) -> SnapshotManifest {
+        try await BlockingQueue(named: "backups.read").run { () throws(BackupError) in
+            try self.verify(disk, inspect)
+        }
+    }
+
+    /// Blocks.
+    private func verify(_ disk: any Disk, _ inspect: SnapshotInspection) throws(BackupError) -> SnapshotManifest {
+        let info: FileInfo?
+        do throws(DiskError) {
+            info = try disk.stat(self.path)
+        } catch {
+            throw BackupError(wrapping: error)
+        }
+        guard let info, !info.isDirectory else { throw BackupError(.notFound, "\(self.path): there is no such snapshot file") }
+        let (size, hash) = try SavedSnapshot.verify(self.path, disk, takesDatabase: true)
+        let contents = try inspect(self.path, disk)
+        let slash = self.path.lastIndex(of: "/").map(self.path.index(after:)) ?? self.path.startIndex
+        let file = self.path[slash...]
+        let found = SnapshotManifest(
+            name: String(file), uri: self.uri,
+            labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: info.modified), sizeBytes: size,
+            sha256: hash, contents: contents, previous: "")
+        guard file.hasSuffix(SnapshotDirectory.snapshotSuffix) else { return found }
+        // An unreadable manifest is ignored: the file's own hash has proved it whole.
+        let path = String(self.path.dropLast(SnapshotDirectory.snapshotSuffix.count)) + SnapshotDirectory.manifestSuffix
+        guard let bytes = try? SnapshotDirectory.read(path, disk),
+            let manifest = try? SnapshotManifest(decoding: bytes, of: path, uri: self.uri)
+        else { return found }
+        guard manifest.sizeBytes == size, manifest.sha256 == hash, manifest.contents == contents else {
+            throw BackupError(
+                .damaged, "\(self.path): is a whole snapshot, but does not match its manifest: its hash is \(hash)")
+        }
+        return manifest
+    }
+}

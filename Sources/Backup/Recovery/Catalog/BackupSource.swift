@@ -1,0 +1,191 @@
+public import Backups
+internal import EtcdWire
+public import Platform
+public import WALArchive
+internal import WriteAheadLog
+
+/// Backups as the source of a restore: snapshots and WAL archives, among which the ``BackupCatalog`` chooses.
+public struct BackupSource: Sendable, Hashable {
+    /// Oldest first, then those without a manifest, which have no place in the chain.
+    public var snapshots: [SnapshotManifest]
+    /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive.
+    public var archiveRoots: [String]
+    /// The clusters whose archives are read, hexadecimal; nil for all.
+    public var clusterIDs: Set<String>?
+    /// The cluster that counts as the newest, and that the other sources of the restore belong to.
+    public var currentClusterID: String?
+    public var results = VerificationResults()
+    /// Whether the target `latest` includes the WAL archive. Otherwise it is the newest usable snapshot alone.
+    public var replaysArchive = true
+    /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
+    public var skipsDamagedSnapshots = false
+    /// What a reader of the report must know about the store: a sentence each.
+    var notes: [String] = []
+    /// The first error that made a file unusable, which says more than "nothing to restore from".
+    var firstError: RecoveryError?
+
+    public init(snapshots: [SnapshotManifest], archiveRoots: [String]) {
+        self.snapshots = snapshots
+        self.archiveRoots = archiveRoots
+    }
+
+    /// Reads the manifests of a whole backup store; nil if the path is anything else. Blocks.
+    public init?(store path: String, disk: any Disk) throws(RecoveryError) {
+        let path = RecoverySource.withoutTrailingSlash(path)
+        guard let names = try Self.names(inStore: path, disk) else { return nil }
+        self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
+        var unlabelled: [String] = []
+        for file in SnapshotManifest.files(among: names).map({ "\(path)/\($0)" }) {
+            let manifest = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(file, disk: disk) }
+            guard let manifest else {
+                unlabelled.append(file)
+                continue
+            }
+            self.snapshots.append(manifest)
+            if !names.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
+        }
+        self.snapshots = self.snapshots.oldestFirst
+        if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
+    }
+
+    /// Whether a path is a backup store, and not a member's data or a directory of segments. Blocks.
+    public static func isStore(_ path: String, disk: any Disk) throws(RecoveryError) -> Bool {
+        try self.names(inStore: RecoverySource.withoutTrailingSlash(path), disk) != nil
+    }
+
+    private static func names(inStore path: String, _ disk: any Disk) throws(RecoveryError) -> [String]? {
+        try RecoveryError.onDisk { () throws(DiskError) -> [String]? in
+            guard try disk.stat(path)?.isDirectory == true else { return nil }
+            let names = try disk.list(path)
+            if names.contains(where: { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }) { return nil }
+            return names.contains("archive") || !SnapshotManifest.files(among: names).isEmpty ? names : nil
+        }
+    }
+
+    /// The names of the clusters that have snapshots here, sorted: several in a store that is shared.
+    public var clusterNames: [String] { Set(self.snapshots.map(\.labels.cluster)).subtracting([""]).sorted() }
+
+    /// Leaves out the backups of all clusters with other names.
+    public mutating func select(cluster name: String) {
+        guard self.clusterNames != [name] else { return }
+        self.snapshots.removeAll { $0.labels.cluster != name }
+        self.clusterIDs = Set(self.snapshots.map(\.labels.clusterID))
+    }
+
+    /// Adds the backups of another store.
+    mutating func merge(_ other: BackupSource) {
+        let all = self.snapshots + other.snapshots
+        self.snapshots = all.filter(\.hasManifest).oldestFirst + all.filter { !$0.hasManifest }
+        self.archiveRoots += other.archiveRoots
+        self.results.damagedSnapshots.merge(other.results.damagedSnapshots) { first, _ in first }
+        self.notes += other.notes
+        self.firstError = self.firstError ?? other.firstError
+    }
+
+    /// The inventory that reads this source's archives.
+    public func inventory(on disk: any Disk) -> ArchiveInventory {
+        ArchiveInventory(disk: disk, snapshots: self.snapshots) { segment, disk throws(BackupError) in
+            do throws(RecoveryError) {
+                let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
+                let damage = facts.findings.first(where: \.isDamage)
+                // Entries behind the damage do not follow those before it.
+                let stretch = facts.stretches.first.flatMap { $0.firstIndex <= segment.after + 1 ? $0 : nil }
+                return (stretch?.lastIndex, damage.map { "at byte \($0.offset): \($0.what)" })
+            } catch {
+                throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
+            }
+        }
+    }
+
+    // MARK: Snapshots without a manifest
+
+    /// Adds files that `etcdctl snapshot save` wrote, or whose manifest is lost. Their members tell which cluster they are of.
+    private mutating func add(unlabelled files: [String], _ disk: any Disk) throws(RecoveryError) {
+        var clusters = self.snapshots.map { (id: $0.labels.clusterID, members: Set($0.contents.members)) }
+        var archived: [ArchivedCluster]?
+        for file in files {
+            guard var manifest = try self.describe(file, disk) else { continue }
+            let members = Set(manifest.contents.members)
+            if archived == nil, clusters.allSatisfy({ $0.members.isDisjoint(with: members) }) {
+                archived = try self.archivedClusters(disk)
+            }
+            // A pruned archive may name no member. It must then have the snapshot's last entry, and be the only one that fits.
+            let prefixes = Set(members.compactMap { UInt64($0, radix: 16) }.map { UInt16(truncatingIfNeeded: $0) })
+            let fitting = (archived ?? []).filter { archive in
+                let isUnclaimed = archive.members.isEmpty && !clusters.contains { $0.id == archive.id }
+                return archive.entries.contains(manifest.contents.raftIndex)
+                    && (archive.proposers.isEmpty ? isUnclaimed : !archive.proposers.isDisjoint(with: prefixes))
+            }
+            let named = clusters + (archived ?? []).map { ($0.id, $0.members) }
+            let match = named.first { !$0.1.isDisjoint(with: members) }?.0 ?? (fitting.count == 1 ? fitting[0].id : nil)
+            manifest.labels.clusterID = match ?? "of \(manifest.name)"
+            clusters.append((manifest.labels.clusterID, members))
+            self.snapshots.append(manifest)
+        }
+    }
+
+    /// What a manifest would say; nil if the file is no database.
+    private mutating func describe(_ file: String, _ disk: any Disk) throws(RecoveryError) -> SnapshotManifest? {
+        do throws(RecoveryError) {
+            guard let database = try RecoverySource.open(file, disk: disk).database,
+                let look = try DatabaseLook(database, source: 0, disk: disk)
+            else { throw RecoveryError(.damaged, file, "it holds no data") }
+            let contents = SnapshotContents(
+                revision: look.revision, compactRevision: look.compactRevision, raftIndex: look.index, raftTerm: look.term,
+                keys: 0, rows: 0, members: look.members.map { String($0, radix: 16) })
+            return SnapshotManifest(
+                name: String(file.split(separator: "/").last ?? ""), uri: SnapshotLocation(path: file).uri,
+                labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: database.modified),
+                sizeBytes: database.imageSize, sha256: "", contents: contents, previous: "")
+        } catch {
+            guard !error.isStoreAway else { throw error }
+            self.notes.append("\(error); it has no manifest either, and is left out")
+            self.firstError = self.firstError ?? error
+            return nil
+        }
+    }
+
+    /// What the archive of one cluster shows of it.
+    private struct ArchivedCluster {
+        var id: String
+        /// The members that its entries mention.
+        var members: Set<String> = []
+        /// The low 16 bits of the ids of the members that proposed its entries; see ``TimeChoice/earliest(requestID:before:)``.
+        var proposers: Set<UInt16> = []
+        /// From the entry before its first to its last.
+        var entries: ClosedRange<UInt64>
+    }
+
+    private func archivedClusters(_ disk: any Disk) throws(RecoveryError) -> [ArchivedCluster] {
+        let inventory = self.inventory(on: disk)
+        var clusters: [String: ArchivedCluster] = [:]
+        for root in self.archiveRoots {
+            for segment in try RecoveryError.inStore({ () throws(BackupError) in try inventory.list(root, of: nil) }) {
+                var cluster = clusters[segment.clusterID] ?? .init(id: segment.clusterID, entries: segment.after...segment.last)
+                cluster.entries = min(cluster.entries.lowerBound, segment.after)...max(cluster.entries.upperBound, segment.last)
+                do throws(RecoveryError) {
+                    _ = try LogWalk.run(
+                        segment.directory, segments: [segment.name], disk: inventory.disk,
+                        visit: { entry, _, _ in
+                            if entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) {
+                                cluster.members.insert(String(change.nodeID, radix: 16))
+                            } else if let id = (try? EntryContent(entry))?.requestID, id >> 48 != 0 {
+                                cluster.proposers.insert(UInt16(id >> 48))
+                            }
+                        })
+                } catch {
+                    guard !error.isStoreAway else { throw error }
+                }
+                clusters[segment.clusterID] = cluster
+            }
+        }
+        return clusters.values.sorted { $0.id < $1.id }
+    }
+}
+
+extension RecoveryError {
+    /// Runs a call of a backup store, with its errors as a recovery's.
+    static func inStore<Value>(_ body: () throws(BackupError) -> Value) throws(RecoveryError) -> Value {
+        do throws(BackupError) { return try body() } catch { throw RecoveryError(error) }
+    }
+}

@@ -1,0 +1,95 @@
+public import Backups
+public import Platform
+internal import WALArchive
+
+/// Builds the ``BackupCatalog`` of a source, and keeps it current as files are verified. Every call blocks; nothing in the
+/// store is changed.
+public struct CatalogReader {
+    public private(set) var catalog = BackupCatalog(StoreContents(snapshots: []))
+    public private(set) var contents: StoreContents
+    public private(set) var results: VerificationResults
+    /// Why archive roots could not be listed. Other copies of their archives are used.
+    public private(set) var unreadableRoots: [BackupError] = []
+    /// The first error that made a file unusable.
+    private(set) var firstError: RecoveryError?
+    let inventory: ArchiveInventory
+    private let progress: ProgressReport?
+    /// URIs of the snapshots whose hash was found to be right.
+    private var hashed: Set<String> = []
+
+    /// - Parameter comparesManifests: See ``ArchiveInventory/compareWithManifests(_:)``.
+    public init(_ source: BackupSource, disk: any Disk, comparesManifests: Bool = false, progress: ProgressReport? = nil) {
+        self.inventory = source.inventory(on: disk)
+        self.progress = progress
+        self.results = source.results
+        self.firstError = source.firstError
+        self.contents = StoreContents(snapshots: source.snapshots)
+        for root in source.archiveRoots {
+            do throws(BackupError) {
+                let segments = try self.inventory.list(root, of: source.clusterIDs)
+                self.contents.segments += comparesManifests ? try self.inventory.compareWithManifests(segments) : segments
+            } catch {
+                self.unreadableRoots.append(error)
+            }
+        }
+        self.catalog = BackupCatalog(self.contents, self.results)
+    }
+
+    /// Reads the files of a path that were not verified yet.
+    /// - Returns: Whether there were any. The catalog may then offer another path.
+    mutating func verify(_ path: RecoveryPath, checksHash: Bool) throws(RecoveryError) -> Bool {
+        if checksHash, let snapshot = path.snapshot, snapshot.hasManifest, self.hashed.insert(snapshot.uri).inserted {
+            do throws(RecoveryError) {
+                let file = try snapshot.path
+                let progress = self.progress
+                try SnapshotTrial.checkHash(snapshot, file, self.inventory.disk) { done, total in
+                    progress?(RecoveryProgress(.hashing, file, done: done, total: total))
+                }
+            } catch {
+                try self.reject(snapshot, error)
+                return true
+            }
+        }
+        // A listing knows the end of an open segment only from its time marks. If they are lost, it may reach further.
+        let own = self.contents.segments.filter { $0.clusterID == path.clusterID && $0.after <= path.lastEntry }
+        let open = Dictionary(grouping: own, by: \.directory).compactMap { $0.value.max { $0.name < $1.name } }
+        return try self.verify(path.segments + (path.isSnapshotAlone ? [] : open))
+    }
+
+    /// Reads every record of the segments that were not verified yet.
+    /// - Returns: Whether there were any.
+    @discardableResult
+    mutating func verify(_ segments: [SegmentSummary]) throws(RecoveryError) -> Bool {
+        let wanted = Set(segments.map(\.path))
+        let places = self.contents.segments.indices.filter {
+            !self.contents.segments[$0].isVerified && wanted.contains(self.contents.segments[$0].path)
+        }
+        for (done, place) in places.enumerated() {
+            let segment = self.contents.segments[place]
+            self.progress?(RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count)))
+            let inventory = self.inventory
+            self.contents.segments[place] = try RecoveryError.inStore { () throws(BackupError) in try inventory.verify(segment)
+            }
+        }
+        if !places.isEmpty { self.catalog = BackupCatalog(self.contents, self.results) }
+        return !places.isEmpty
+    }
+
+    /// Records that a snapshot is damaged or cannot be read.
+    /// - Throws: The error, if it only says that the store is unavailable.
+    mutating func reject(_ snapshot: SnapshotManifest, _ error: RecoveryError) throws(RecoveryError) {
+        guard !error.isStoreAway else { throw error }
+        self.firstError = self.firstError ?? error
+        self.results.damagedSnapshots[snapshot.name] = error.description
+        self.catalog = BackupCatalog(self.contents, self.results)
+    }
+}
+
+extension SnapshotManifest {
+    /// The snapshot's file, for a disk that reads backup stores.
+    var path: String {
+        get throws(RecoveryError) {
+            try RecoveryError.inStore { () throws(BackupError) in try SnapshotLocation.parse(self.uri).path }
+        }
+    }
+}

@@ -1,0 +1,233 @@
+internal import Backups
+internal import Domain
+internal import Platform
+internal import WALArchive
+
+/// Restores from backups along the path that the catalog offers.
+///
+/// The files of a path are verified before they are used. Damage goes into the catalog, which then offers another path, such as
+/// an older snapshot and more of the archive. A path that ends short of its target is taken only if the request allows that.
+struct CatalogRestore {
+    /// Runs a request whose files are chosen.
+    typealias Work<Value> = (RestoreRequest, any Disk) throws(RecoveryError) -> Value
+
+    private let source: BackupSource
+    /// Its sources are those besides the backups, such as the data of surviving members.
+    private let request: RestoreRequest
+    private var reader: CatalogReader
+
+    /// Nil if the request has no backups, and none of its sources is a backup store.
+    init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
+        var (backups, others) = (request.backups, [String]())
+        for path in request.sources {
+            guard let store = try BackupSource(store: path, disk: disk) else {
+                others.append(path)
+                continue
+            }
+            if backups == nil { backups = store } else { backups?.merge(store) }
+        }
+        guard var source = backups else { return nil }
+        // Sources that were named determine the cluster.
+        if request.backups == nil, !request.allowsForeignSources, let id = try Self.clusterID(of: others, disk) {
+            if source.snapshots.contains(where: { !$0.hasManifest }) {
+                let members = try RestoreEvidence(others, disk: disk, progress: nil).knownMembers().map {
+                    String($0, radix: 16)
+                }
+                for place in source.snapshots.indices
+                where source.snapshots[place].contents.members.contains(where: members.contains) {
+                    if !source.snapshots[place].hasManifest { source.snapshots[place].labels.clusterID = id }
+                }
+            }
+            source.notes += source.snapshots.filter { $0.labels.clusterID != id }.map(Self.leftOut)
+            source.snapshots.removeAll { $0.labels.clusterID != id }
+            (source.currentClusterID, source.clusterIDs) = (id, [id])
+        }
+        if let name = request.sourceClusterName { source.select(cluster: name) }
+        // The newest backups of a shared store may be those of any of its clusters.
+        guard source.clusterNames.count < 2 || source.currentClusterID != nil else {
+            throw RecoveryError(
+                .refused, "",
+                "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name one of their "
+                    + "snapshots, or with restore-files and rehearse add --cluster NAME")
+        }
+        var request = request
+        (request.sources, request.backups) = (others, nil)
+        self.source = source
+        self.request = request
+        self.reader = CatalogReader(source, disk: disk, progress: progress)
+    }
+
+    private static func clusterID(of paths: [String], _ disk: any Disk) throws(RecoveryError) -> String? {
+        for path in paths {
+            guard let log = try RecoverySource.open(path, disk: disk).log else { continue }
+            if let id = LogIdentity.clusterID(ofLog: log, disk) { return String(id, radix: 16) }
+        }
+        return nil
+    }
+
+    private static func leftOut(_ snapshot: SnapshotManifest) -> String {
+        "\((try? snapshot.path) ?? snapshot.uri) is of another cluster, and left out"
+    }
+
+    /// - Parameter findDeletion: Returns the revision that deleted the key of a request last.
+    mutating func run<Value>(_ work: Work<Value>, findDeletion: Work<Int64>) throws(RecoveryError) -> Value {
+        guard case .beforeDelete = self.request.target else {
+            return try self.attempt(self.request.target, deletedAt: nil, work)
+        }
+        let deleted = try self.attempt(self.request.target, deletedAt: nil, findDeletion)
+        return try self.attempt(.revision(deleted - 1), deletedAt: deleted, work)
+    }
+
+    /// Tries the paths to a target in their order.
+    private mutating func attempt<Value>(
+        _ target: RestoreTarget, deletedAt: Int64?, _ work: Work<Value>
+    ) throws(RecoveryError) -> Value {
+        var failed: [(path: RecoveryPath, error: RecoveryError)] = []
+        while let path = self.paths(to: target).first(where: { path in !failed.contains { $0.path == path } }) {
+            if try self.reader.verify(path, checksHash: !self.request.skipsHashCheck) { continue }
+            var request = try self.request(along: path, to: target)
+            request.deletedAt = deletedAt
+            do throws(RecoveryError) {
+                return try work(request, self.reader.inventory.disk)
+            } catch {
+                if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
+                    try self.reader.reject(snapshot, error)
+                    continue
+                }
+                guard error.code == .unreachable else { throw error }
+                failed.append((path, error))
+            }
+        }
+        guard let (path, error) = failed.first else { throw self.nothing(reaches: target) }
+        if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        guard case .revision = target, let gap = path.gap, gap.cause != .damagedSnapshot else { throw error }
+        guard self.request.allowsDamagedLog else { throw RecoveryError(gap) }
+        return try work(try self.request(along: path, to: .latest), self.reader.inventory.disk)
+    }
+
+    private func paths(to target: RestoreTarget) -> [RecoveryPath] {
+        let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
+        var paths = catalog.paths(to: target, preferring: current)
+        if target == .latest, !self.source.replaysArchive {
+            let newest = catalog[current]?.snapshots.last ?? catalog.usableSnapshots.last
+            paths = (catalog[newest?.labels.clusterID]?.pathsFromEachBase.prefix(1) ?? []).map { path in
+                var path = path
+                (path.segments, path.isSnapshotAlone) = ([], true)
+                if path.gap?.cause != .damagedSnapshot { path.gap = nil }
+                return path
+            }
+        }
+        guard !self.request.sources.isEmpty else { return paths }
+        // The other sources may bridge a gap of the archive, or need no snapshot at all.
+        let own = paths.filter { current == nil || $0.clusterID == current }
+        let ranges = catalog[current]?.ranges ?? []
+        let bridged = own.filter { $0.gap != nil }.map { path in
+            var longer = path
+            longer.segments += ranges.filter { $0.after > path.lastEntry }.flatMap(\.segments)
+            return longer
+        }
+        var alone = RecoveryPath(clusterID: current ?? "")
+        alone.segments = ranges.last?.segments ?? []
+        let rest = [alone, RecoveryPath(clusterID: current ?? "")]
+        // An earlier timeline is an answer only to a target that lies in it.
+        return own.isEmpty && !paths.isEmpty && target != .latest ? paths + rest : bridged + own + rest
+    }
+
+    private func request(along path: RecoveryPath, to target: RestoreTarget) throws(RecoveryError) -> RestoreRequest {
+        var request = self.request
+        let catalog = self.reader.catalog
+        if case .beforeDelete = request.target {} else { request.target = target }
+        if let current = self.source.currentClusterID, path.clusterID != current { request.sources = [] }
+        var chosen = ChosenBackups(path: path, notes: self.notes(along: path))
+        if case .revision = target { chosen.path.gap = nil }
+        if case .beforeDelete = target { chosen.path.gap = nil }
+        chosen.lastKnownEntry = catalog[path.clusterID]?.lastKnownEntry ?? 0
+        chosen.acceptsGap =
+            request.allowsDamagedLog || self.source.skipsDamagedSnapshots && path.gap?.cause == .damagedSnapshot
+        if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
+        request.chosen = chosen
+        if let release = path.snapshot?.labels.etcdVersion, !request.overridesRecordedRelease {
+            request.sourceReleases.append(release)
+        }
+        // The new cluster continues above every revision of every timeline, also if an old one is restored.
+        request.lastSeen = ([request.lastSeen] + catalog.timelines.map(\.highestRevision)).max() ?? 0
+        return request
+    }
+
+    /// Says what the archive holds beyond a snapshot that is restored alone.
+    private func unreplayed(after path: RecoveryPath) -> String? {
+        guard let timeline = self.reader.catalog[path.clusterID],
+            let range = timeline.ranges.last(where: { $0.last > max(path.lastEntry, $0.after) })
+        else { return nil }
+        let until = range.segments.compactMap { $0.times?.upperBound }.max().map { ", up to \($0)," } ?? ""
+        return "the WAL archive has later entries\(until) which are left out"
+    }
+
+    private func notes(along path: RecoveryPath) -> [String] {
+        var notes = self.source.notes
+        notes += self.reader.unreadableRoots.map { "an archive could not be read, so only other copies were used: \($0)" }
+        let timelines = self.reader.catalog.timelines
+        for (place, timeline) in timelines.enumerated() {
+            if timeline.clusterID == path.clusterID {
+                let skipped = timeline.damagedSnapshots.filter {
+                    $0.contents.raftIndex >= path.snapshot?.contents.raftIndex ?? 0
+                }
+                notes += skipped.map {
+                    "the snapshot \($0.name) is skipped: \(self.reader.results.damagedSnapshots[$0.name] ?? "")"
+                }
+                guard self.request.target == .latest, self.source.currentClusterID != path.clusterID else { continue }
+                notes += timelines[(place + 1)...].filter(\.snapshots.isEmpty).map {
+                    "the later cluster \($0.clusterID) has no usable snapshot: what was written to it is lost"
+                }
+            } else {
+                notes += timeline.snapshots.filter { !$0.hasManifest }.map(Self.leftOut)
+            }
+        }
+        return notes
+    }
+
+    /// Why the catalog has no path to a target.
+    private func nothing(reaches target: RestoreTarget) -> RecoveryError {
+        if let error = self.reader.firstError { return error }
+        if let unreadable = self.reader.unreadableRoots.first { return RecoveryError(unreadable) }
+        let timelines = self.reader.catalog.timelines
+        let snapshots = self.reader.catalog.usableSnapshots
+        guard let oldest = snapshots.first else {
+            let damaged = self.reader.results.damagedSnapshots.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
+            return RecoveryError(.notFound, "", "there is no usable snapshot to restore from\(damaged)")
+        }
+        if case .revision(let revision) = target {
+            let lowest = snapshots.map { max($0.contents.compactRevision, 1) }.min() ?? 1
+            return RecoveryError(
+                .unreachable, "", "revision \(revision) was compacted: the oldest that can be reached is \(lowest)")
+        }
+        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound) to \($0.upperBound)" }
+        let offered =
+            windows.isEmpty
+            ? "the oldest snapshot is of \(oldest.labels.takenAt)"
+            : "the recovery window is \(windows.joined(separator: ", and "))"
+        return RecoveryError(.unreachable, "", "no backup leads to \(target); \(offered)")
+    }
+}
+
+/// The backups that the catalog chose for a request.
+struct ChosenBackups: Sendable, Hashable {
+    var path: RecoveryPath
+    /// For the report: a sentence each.
+    var notes: [String] = []
+    var losses: [String] = []
+    /// See ``Timeline/lastKnownEntry``.
+    var lastKnownEntry: UInt64 = 0
+    /// Whether the restore may end at the path's gap.
+    var acceptsGap = false
+}
+
+extension RecoveryError {
+    /// Refuses a restore that would end at a gap.
+    init(_ gap: Timeline.Gap) {
+        self.init(
+            .damaged, "",
+            "\(gap.message). To restore everything before that, and lose what follows, add --allow-damaged-log "
+                + "(in a spec: allowDamagedLog: true)")
+    }
+}

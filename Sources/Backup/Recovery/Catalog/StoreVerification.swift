@@ -1,0 +1,97 @@
+public import Backups
+internal import Domain
+public import Platform
+internal import WALArchive
+
+/// The result of replaying a part of a WAL archive onto a snapshot.
+public struct ReplayResult: Sendable, Hashable {
+    /// The revision that was reached, and a time by which it had been written; nil if nothing records one.
+    public var revision: Int64
+    public var writtenBy: Timestamp?
+
+}
+
+/// Verifies backups by doing what a restore would do, in a scratch directory. Every call blocks; the store is only read.
+public struct StoreVerification: Sendable {
+    /// With everything that was found.
+    public let catalog: BackupCatalog
+    /// Everything that is damaged, missing or unreadable: a sentence each.
+    public private(set) var problems: [String] = []
+    /// The last revision that can be restored of each timeline, by its cluster id.
+    public private(set) var ends: [String: ReplayResult] = [:]
+
+    /// Reads every snapshot and every segment, and replays each continuous range of the archive from its oldest snapshot.
+    /// - Parameter scratch: A path that does not exist. Nothing is left there.
+    public init(_ source: BackupSource, scratch: String, disk: any Disk, progress: ProgressReport? = nil) throws(RecoveryError)
+    {
+        var reader = CatalogReader(source, disk: disk, progress: progress)
+        if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        for snapshot in reader.catalog.usableSnapshots {
+            do throws(RecoveryError) {
+                try SnapshotTrial.check(snapshot, at: try snapshot.path, disk: disk, progress: progress)
+            } catch {
+                try reader.reject(snapshot, error)
+            }
+        }
+        try reader.verify(reader.contents.segments)
+        self.catalog = reader.catalog
+        self.problems =
+            source.notes + reader.results.damagedSnapshots.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
+        self.problems += source.snapshots.filter { !$0.hasManifest }.map { "\($0.name): its manifest is missing or damaged" }
+        for segment in reader.contents.segments {
+            if let damage = segment.damage {
+                self.problems.append("\(segment.path): \(damage.reason)")
+            } else if segment.lacksTimes {
+                self.problems.append("\(segment.path): its time marks are damaged or missing")
+            }
+        }
+        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader.inventory.disk, progress) }
+    }
+
+    private mutating func replay(
+        _ timeline: Timeline, _ scratch: String, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) {
+        let newest = timeline.snapshots.last
+        self.ends[timeline.clusterID] = newest.map {
+            ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0).roundedUp)
+        }
+        for range in timeline.ranges where range.isFromStart || !range.snapshots.isEmpty {
+            var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
+            let first = path.snapshot?.contents.raftIndex ?? 0
+            path.segments = range.segments.filter { $0.last >= first }
+            do throws(RecoveryError) {
+                let result = try Self.replay(path, scratch, disk, progress)
+                if range.last >= newest?.contents.raftIndex ?? 0 { self.ends[timeline.clusterID] = result }
+            } catch {
+                guard error.code != .disk else { throw error }
+                self.problems.append("the WAL archive of cluster \(timeline.clusterID) cannot be replayed: \(error)")
+            }
+        }
+    }
+
+    /// Verifies the part of the archive from a snapshot to the next one, or to its end.
+    /// - Parameter scratch: A path that does not exist; nil to read the records without replaying them.
+    /// - Returns: The segments of that part that are damaged, and how far the replay came.
+    public static func checkArchive(
+        after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, disk: any Disk
+    ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?) {
+        var reader = CatalogReader(source, disk: disk)
+        if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        var path = RecoveryPath(clusterID: snapshot.labels.clusterID)
+        repeat {
+            path = reader.catalog[path.clusterID]?.path(from: snapshot) ?? path
+        } while try reader.verify(path, checksHash: false)
+        let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
+        guard let scratch, path.lastEntry > snapshot.contents.raftIndex else { return (damaged, nil) }
+        return (damaged, try self.replay(path, scratch, reader.inventory.disk, nil))
+    }
+
+    private static func replay(
+        _ path: RecoveryPath, _ scratch: String, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) -> ReplayResult {
+        var request = RestoreRequest(from: [], to: scratch)
+        request.chosen = ChosenBackups(path: path, acceptsGap: true)
+        let report = try Restore.resolve(request, disk: disk, progress: progress)
+        return ReplayResult(revision: report.revision, writtenBy: report.writtenBy)
+    }
+}

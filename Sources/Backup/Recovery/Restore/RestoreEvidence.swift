@@ -1,0 +1,246 @@
+internal import Backups
+internal import EtcdWire
+internal import Platform
+internal import WALArchive
+internal import WriteAheadLog
+
+/// The facts about the sources of a restore that are needed to choose among them.
+struct RestoreEvidence {
+    /// A stretch of a source's log.
+    struct Log {
+        var source: Int
+        var facts: LogFacts
+        var stretch: LogStretch
+    }
+
+    var sources: [RecoverySource] = []
+    var logs: [Log] = []
+    var databases: [DatabaseLook] = []
+    /// Databases that cannot be read at all.
+    var unreadable: [Finding] = []
+    /// Of all logs.
+    var logFacts: [LogFacts] = []
+    /// The paths of their sources.
+    var clusters: [(path: String, id: UInt64)] = []
+
+    /// Times at which entries were seen, from archives.
+    var marks: [TimeMark] = []
+    /// The sources that the catalog chose, by index. Their modification times say nothing: the store may be a copy.
+    private(set) var cataloged: Set<Int> = []
+    /// Members that entries of the logs are about.
+    private var joined: Set<UInt64> = []
+
+    /// - Parameter backups: Files of a backup store, which were verified.
+    init(
+        _ paths: [String], backups: RecoveryPath? = nil, disk: any Disk, progress: ProgressReport?
+    ) throws(RecoveryError) {
+        if let snapshot = backups?.snapshot {
+            if snapshot.hasManifest || backups?.segments.isEmpty == false { self.cataloged.insert(self.sources.count) }
+            try self.add(try RecoverySource.open(try snapshot.path, disk: disk), disk, progress)
+            // Another database must not silently take its place.
+            if let finding = self.unreadable.first {
+                throw RecoveryError(.damaged, try snapshot.path, at: finding.offset, finding.what)
+            }
+        }
+        var segments = (backups?.segments ?? [])[...]
+        while let directory = segments.first?.directory {
+            let part = segments.prefix { $0.directory == directory }
+            segments = segments.dropFirst(part.count)
+            self.cataloged.insert(self.sources.count)
+            let names = part.filter { $0.last > $0.after || $0.damage == nil }.map(\.name)
+            try self.add(RecoverySource(archive: directory), segments: names, disk, progress)
+        }
+        for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
+    }
+
+    /// Ids of members that logs, and databases beside logs, name.
+    func knownMembers() -> Set<UInt64> {
+        var known = self.loggedMembers()
+        for database in self.databases
+        where self.sources[database.source].log != nil || self.cataloged.contains(database.source) {
+            known.formUnion(database.members)
+        }
+        return known
+    }
+
+    /// Ids of members that logs name.
+    private func loggedMembers() -> Set<UInt64> {
+        var known = Set(self.logFacts.compactMap { $0.metadata?.nodeID }).union(self.joined)
+        for facts in self.logFacts {
+            for snapshot in facts.snapshots { known.formUnion(snapshot.confState?.voters ?? []) }
+        }
+        // An archive is of no member.
+        known.remove(0)
+        return known
+    }
+
+    /// - Parameter segments: The segments of its log to read; nil for all.
+    private mutating func add(
+        _ source: RecoverySource, segments: [String]? = nil, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) {
+        let place = self.sources.count
+        self.sources.append(source)
+        for file in [source.database].compactMap(\.self) + source.received {
+            do throws(RecoveryError) {
+                if let look = try DatabaseLook(file, source: place, disk: disk) {
+                    self.databases.append(look)
+                } else if source.log == nil {
+                    self.unreadable.append(Finding(file.path, at: 0, "nothing was ever committed to this database"))
+                }
+            } catch {
+                guard error.code != .disk else { throw error }
+                self.unreadable.append(Finding(error))
+            }
+        }
+        guard let directory = source.log else { return }
+        var members = LoggedMembers()
+        var facts = try LogWalk.run(directory, segments: segments, disk: disk, progress: progress) { entry, _, _ in
+            members.add(entry, isAboutMembers: entry.kind == .confChange)
+            guard entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) else { return }
+            self.joined.insert(change.nodeID)
+        }
+        // The catalog has decided what damage to its segments means.
+        if segments != nil {
+            for place in facts.findings.indices { facts.findings[place].isDamage = false }
+            for place in facts.stretches.indices { facts.stretches[place].damage = nil }
+        }
+        let snaps = try source.snap.map { path throws(RecoveryError) in try SnapWalk.run(path, disk: disk).snaps } ?? []
+        for look in self.databases.indices where self.databases[look].source == place {
+            self.databases[look].correctMembers(members, snaps, facts)
+        }
+        if let metadata = facts.metadata { self.clusters.append((source.path, metadata.clusterID)) }
+        self.logFacts.append(facts)
+        for var stretch in facts.stretches {
+            if source.kind == .archive { stretch.commit = stretch.lastIndex }
+
+            self.logs.append(Log(source: place, facts: facts, stretch: stretch))
+        }
+        if source.kind == .archive { try self.addMarks(of: facts, isCataloged: segments != nil, disk) }
+    }
+
+    private mutating func addMarks(of facts: LogFacts, isCataloged: Bool, _ disk: any Disk) throws(RecoveryError) {
+        for segment in facts.segments {
+            do throws(BackupError) {
+                let marks = try ArchiveDirectory(facts.directory, disk: disk).times(of: "\(segment.name)")
+                self.marks += marks
+                // An entry is marked once it is durable, so a log that ends before its last mark is damaged, not torn.
+                guard !isCataloged, let marked = marks.last?.index, marked > facts.lastIndex, let last = self.logs.indices.last,
+                    self.logs[last].facts.directory == facts.directory, self.logs[last].stretch.damage == nil
+                else { continue }
+                self.logs[last].stretch.damage = Finding(
+                    segment.path, at: segment.usedBytes, "it ends at entry \(facts.lastIndex), but held entries up to \(marked)"
+                )
+            } catch {
+                if isCataloged, error.code != .unavailable { continue }
+                guard RecoveryError(error).code != .disk else { throw RecoveryError(error) }
+                self.unreadable.append(Finding(facts.directory, at: 0, error.message))
+            }
+        }
+    }
+
+    /// Refuses a member's data without its log, which `--wal-dir` puts elsewhere: the last writes would be missing.
+    func checkLogs() throws(RecoveryError) {
+        guard let source = self.sources.first(where: \.lacksLog), !self.sources.contains(where: { $0.kind == .log }) else {
+            return
+        }
+        throw RecoveryError(
+            .refused, source.path,
+            "this member's log is not here, and only the log has the latest writes. Name the directory that etcd had "
+                + "as --wal-dir too: --from \(source.path) --from WAL_DIR. To do without it, name the database alone: "
+                + "--from \(source.database?.path ?? "\(source.path)/member/snap/db")")
+    }
+
+    var candidates: [LogChoice.Candidate] {
+        self.logs.map {
+            LogChoice.Candidate(runs: $0.stretch.runs, commit: $0.stretch.commit, isDamaged: $0.stretch.damage != nil)
+        }
+    }
+
+    /// Refuses sources of different clusters. A log names its cluster in its metadata, a database lists its members.
+    func checkCluster(_ request: RestoreRequest) throws(RecoveryError) {
+        guard !request.allowsForeignSources, let first = self.clusters.first else { return }
+        let remedy = "; give those of one cluster, or --allow-foreign-sources"
+        for other in self.clusters where other.id != first.id {
+            throw RecoveryError(
+                .refused, "",
+                "\(first.path) is of cluster \(hexadecimal(first.id)), \(other.path) of \(hexadecimal(other.id))\(remedy)")
+        }
+        let (logged, all) = (self.loggedMembers(), self.knownMembers())
+        for database in self.databases where !database.members.isEmpty {
+            // A database beside a log must belong to the cluster of that log.
+            let known = self.sources[database.source].log == nil ? all : logged
+            // The catalog has matched it, and a part of an archive need not mention any member of the snapshot.
+            if database.source == 0, request.chosen?.path.snapshot != nil { continue }
+            guard !known.isEmpty, known.isDisjoint(with: database.members + database.removedMembers) else { continue }
+            let members = database.members.map { hexadecimal($0) }.joined(separator: ", ")
+            throw RecoveryError(
+                .refused, database.file.path,
+                "its members, \(members), are none of cluster \(hexadecimal(first.id)), of which \(first.path) is\(remedy)")
+        }
+    }
+
+    /// Whether the logs of a majority of the members, as the newest database knows them, are among the sources.
+    var hasMajority: Bool {
+        let newest = self.databases.max { $0.index < $1.index }
+        guard let members = newest?.members, !members.isEmpty else { return false }
+        let present = Set(self.logFacts.filter(\.isSound).compactMap { $0.metadata?.nodeID }).intersection(members)
+        return present.count * 2 > members.count
+    }
+}
+
+/// The entries of the chosen parts, in order.
+struct EntryStream {
+    private let evidence: RestoreEvidence
+    private let parts: [LogChoice.Part]
+    private let disk: any Disk
+    private var part = 0
+    private var entries: StretchEntries?
+    /// The index of the entry that comes next.
+    private(set) var next: UInt64
+    /// Where each entry was read from: the log's directory, and how many came from it.
+    private(set) var origins: [Origin] = []
+
+    struct Origin {
+        var log: Int
+        var first: UInt64
+        var last: UInt64
+    }
+
+    /// - Parameter index: The entry after it comes first.
+    init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], after index: UInt64, disk: any Disk) {
+        self.evidence = evidence
+        self.parts = parts
+        self.disk = disk
+        self.next = index + 1
+    }
+
+    /// The file of the entry that was returned last.
+    var file: String { self.entries?.file ?? "" }
+
+    mutating func nextEntry() throws(RecoveryError) -> RaftEntry? {
+        while self.part < self.parts.count {
+            let part = self.parts[self.part]
+            guard part.last >= self.next else {
+                self.part += 1
+                self.entries = nil
+                continue
+            }
+            let log = self.evidence.logs[part.log]
+            var entries = self.entries ?? StretchEntries(log.facts, log.stretch, after: self.next - 1, disk: self.disk)
+            let entry = try entries.nextEntry()
+            self.entries = entries
+            self.next += 1
+            self.recordOrigin(entry.index, of: part.log)
+            return entry
+        }
+        return nil
+    }
+
+    private mutating func recordOrigin(_ index: UInt64, of log: Int) {
+        if let last = self.origins.last, last.log == log {
+            self.origins[self.origins.count - 1].last = index
+        } else {
+            self.origins.append(Origin(log: log, first: index, last: index))
+        }
+    }
+}

@@ -1,0 +1,134 @@
+internal import Backups
+internal import Platform
+
+/// Where a bucket is reached.
+struct StoreAddress: Sendable, Hashable {
+    /// `http` or `https`
+    var scheme: String
+    /// As the header `Host` has it: with the port, unless it is the scheme's own.
+    var host: String
+    /// What the paths of all keys begin with, encoded: `/bucket`, or nothing.
+    var base: String
+    /// Whether it follows from the region, and changes with it.
+    var isDerived: Bool
+
+    /// - Parameter region: A name that ``isRegion(_:)`` accepts.
+    init(of place: S3Place, region: String, environment: [String: String]) throws(BackupError) {
+        try Self.check(place)
+        let variable = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].first { environment[$0]?.isEmpty == false }
+        let isNamed = !place.endpoint.isEmpty
+        let domain = region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com"
+        let endpoint = isNamed ? place.endpoint : variable.flatMap { environment[$0] } ?? "https://s3.\(region).\(domain)"
+        self.isDerived = !isNamed && variable == nil
+        guard let parsed = Self.parse(endpoint) else {
+            let source = isNamed ? "the endpoint" : variable ?? "the endpoint"
+            throw BackupError(
+                .refused,
+                "\(place.uri): \(source) is \"\(Self.printable(endpoint))\"; expected one such as https://s3.example.com:9000")
+        }
+        self.scheme = parsed.scheme
+        self.host = parsed.host
+        if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
+            throw BackupError(
+                .refused,
+                "\(place.uri): \(variable ?? "") is \(endpoint), where nothing is encrypted; use https, or name it in the spec"
+            )
+        }
+        let isAWS = parsed.name.hasSuffix(".amazonaws.com") || parsed.name.hasSuffix(".amazonaws.com.cn")
+        if place.addressing == nil, parsed.name.hasPrefix("\(place.bucket).s3") {
+            throw BackupError(
+                .refused,
+                "\(place.uri): the endpoint \(endpoint) has the bucket's name in it; leave out \"\(place.bucket).\" there")
+        }
+        // A certificate for *.s3.… does not cover a name with further dots.
+        let addressing = place.addressing ?? (isAWS && !place.bucket.contains(".") ? .host : .path)
+        switch addressing {
+        case .host:
+            self.host = "\(place.bucket).\(self.host)"
+            self.base = parsed.path
+        case .path: self.base = "\(parsed.path)/\(PercentEncoding.path(place.bucket))"
+        }
+    }
+
+    /// The path of a key, encoded; of the bucket itself where it is empty.
+    func path(_ key: String) -> String {
+        key.isEmpty && !self.base.isEmpty ? self.base : "\(self.base)/\(PercentEncoding.path(key))"
+    }
+
+    private static func check(_ place: S3Place) throws(BackupError) {
+        let bucket = place.bucket.utf8
+        let isBucket =
+            (3...63).contains(bucket.count) && !place.bucket.contains("..")
+            && bucket.allSatisfy {
+                isLetterOrDigit($0) || [UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_")].contains($0)
+            }
+            && bucket.first.map(isLetterOrDigit) == true && bucket.last.map(isLetterOrDigit) == true
+        guard isBucket else {
+            throw BackupError(
+                .refused,
+                "\"\(Self.printable(place.bucket))\" is not a bucket's name: expected 3 to 63 letters, digits, \"-\" or \".\"")
+        }
+        guard place.prefix.isEmpty || isFileName(place.prefix) else {
+            throw BackupError(
+                .refused,
+                "s3://\(place.bucket): the prefix \"\(Self.printable(place.prefix))\" is not valid; expected one like "
+                    + "backups/etcd"
+            )
+        }
+    }
+
+    /// - Returns: `name` is the host without its port, `path` what follows it, without a `/` at its end.
+    private static func parse(_ text: String) -> (scheme: String, host: String, name: String, path: String)? {
+        guard let scheme = ["https", "http"].first(where: { text.lowercased().hasPrefix("\($0)://") }) else { return nil }
+        let rest = text.dropFirst(scheme.count + 3)
+        let authority = rest.prefix { $0 != "/" }.lowercased()
+        var path = rest.dropFirst(authority.count)
+        while path.last == "/" { path.removeLast() }
+        guard path.isEmpty || isFileName(String(path.dropFirst())), !path.contains("?"), !path.contains("#"),
+            !path.contains("%")
+        else { return nil }
+        var (name, port) = (authority[...], Substring())
+        if authority.hasPrefix("[") {
+            guard let end = authority.firstIndex(of: "]") else { return nil }
+            name = authority[...end]
+            let digits = name.dropFirst().dropLast()
+            guard digits.contains(":"), digits.allSatisfy({ $0.isHexDigit || $0 == ":" || $0 == "." }) else { return nil }
+        } else {
+            name = authority.prefix { $0 != ":" }
+            guard !name.isEmpty,
+                name.utf8.allSatisfy({ isLetterOrDigit($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") })
+            else { return nil }
+        }
+        port = authority[name.endIndex...]
+        if !port.isEmpty {
+            guard port.removeFirst() == ":", let number = UInt16(port), number > 0 else { return nil }
+            port = number == (scheme == "https" ? 443 : 80) ? "" : ":\(number)"
+        }
+        return (scheme, "\(name)\(port)", String(name), PercentEncoding.path(String(path)))
+    }
+
+    private static func isLoopback(_ name: String) -> Bool {
+        let parts = name.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
+        return name == "localhost" || name == "[::1]" || parts.count == 4 && parts[0] == 127 && !parts.contains(nil)
+    }
+
+    /// What somebody wrote, short enough for a message, on one line, and without a password before an `@`.
+    private static func printable(_ text: String) -> String {
+        let text = text.split(separator: "@").count > 1 ? "…@" + (text.split(separator: "@").last ?? "") : text
+        return String(text.unicodeScalars.map { $0.value < 32 || $0.value == 127 ? " " : Character($0) }.prefix(100))
+    }
+}
+
+private func isLetterOrDigit(_ byte: UInt8) -> Bool {
+    switch byte {
+    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"):
+        true
+    default: false
+    }
+}
+
+/// Whether a text is a name as `BackupFiles` says: of parts between single `/`, none of which is `.` or `..`.
+func isFileName(_ text: String) -> Bool {
+    text.utf8.count <= 900 && text.utf8.allSatisfy { $0 >= 32 && $0 != 127 }
+        && text.split(separator: "/", omittingEmptySubsequences: false).allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
+}

@@ -1,0 +1,159 @@
+internal import Backups
+internal import Platform
+internal import Synchronization
+
+/// Sends the archives of one cluster to a bucket, on a thread that may block for as long as a network takes.
+actor ArchiveSender {
+    /// What came of one call of the mirror.
+    struct Delivery: Sendable {
+        /// Nil while that is not known.
+        var sent: ArchiveMirror.Sent?
+        /// See ``LogArchiver/retain(_:)``.
+        var proof: TimeMark?
+        /// Why what no snapshot needs could not be removed there.
+        var retention: ArchiveError?
+        /// What is there and need not be here any more.
+        var safe: Safe?
+        /// What was archived, and is gone from both places.
+        var loss: ArchiveMirror.Loss?
+        /// What a person may want to know: sentences without their full stops.
+        var news: [String] = []
+    }
+
+    /// Up to which entry an archive is in the bucket.
+    struct Safe: Sendable, Hashable {
+        var location: ArchiveLocation
+        var through: UInt64
+    }
+
+    /// How long an archive that can go on without the bucket waits for its first answer.
+    private static let patience: Duration = .seconds(5)
+
+    private let route: LogArchives.Source.Route
+    private let bucket: BackupPlace
+    private let buckets: (any BackupStores)?
+    private let disk: any Disk
+    private let thread: WorkerThread
+    private var mirror: ArchiveMirror?
+
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
+
+    init(
+        _ route: LogArchives.Source.Route, to bucket: BackupPlace, in buckets: (any BackupStores)?, disk: any Disk,
+        on thread: WorkerThread
+    ) {
+        self.route = route
+        self.bucket = bucket
+        self.buckets = buckets
+        self.disk = disk
+        self.thread = thread
+    }
+
+    /// Returns once nothing is under way on this thread that was begun before.
+    func settle() {}
+
+    /// Does what there is to do now.
+    /// - Returns: What a person may want to know of it; nil where that is nothing.
+    nonisolated func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> String? {
+        guard let errand = await follower.errand(now: clock.now()) else { return nil }
+        return await self.carryOut(errand, with: follower, clock)
+    }
+
+    /// Sends all that the bucket lacks, whether it is due or not, and tries again until it is there. Ends once the follower is
+    /// closed.
+    nonisolated func finish(with follower: LogArchiveFollower, _ clock: any WallClock) async {
+        var isNewest = false
+        while let errand = await follower.errand(now: clock.now(), isLast: true) {
+            _ = await self.carryOut(errand, with: follower, clock, isLast: true)
+            if await follower.isSent {
+                if isNewest { return }
+                // A member's log may have grown, and may be out of reach by now.
+                _ = await follower.round(now: clock.now())
+                isNewest = true
+                if await follower.isSent { return }
+            } else {
+                if await follower.needsRound { _ = await follower.round(now: clock.now()) }
+                try? await clock.sleep(for: .milliseconds(250))
+            }
+        }
+    }
+
+    /// - Parameter isLast: See ``ArchiveMirror/send(_:isLast:now:)``.
+    private nonisolated func carryOut(
+        _ errand: LogArchiveFollower.Errand, with follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
+    ) async -> String? {
+        switch errand {
+        case .send(let spooled, let kept):
+            let result = await self.send(spooled, isLast ? nil : kept, isLast: isLast, now: clock.now())
+            await follower.receive(result, at: clock.now())
+            let news = (try? result.get())?.news ?? []
+            return news.isEmpty ? nil : news.joined(separator: "; ")
+        case .prepare(let clusterID, let canGoOn):
+            if canGoOn, !(await self.isAnswered(clock)) {
+                await follower.goOn()
+                return nil
+            }
+            let result = await self.prepare(clusterID, now: clock.now())
+            await follower.prepare(with: result, canGoOn: canGoOn, at: clock.now())
+            return (try? result.get()) ?? nil
+        }
+    }
+
+    private nonisolated func isAnswered(_ clock: any WallClock) async -> Bool {
+        let isAnswered = Mutex(false)
+        await within(Self.patience, clock) {
+            let answer = await self.look()
+            isAnswered.withLock { $0 = answer }
+        }
+        return isAnswered.withLock { $0 }
+    }
+
+    private func look() -> Bool { (try? self.files().entries("archive/")) != nil }
+
+    private func files() throws(ArchiveError) -> PiecedFiles {
+        do throws(BackupError) {
+            guard let files = try self.buckets?.files(of: self.bucket) else {
+                throw BackupError(.refused, "\(self.bucket.path): there are no buckets here")
+            }
+            let pieced = files as? PiecedFiles ?? PiecedFiles(files)
+            return self.route.writer.map { pieced.fenced(for: $0) } ?? pieced
+        } catch {
+            throw ArchiveError(error.message)
+        }
+    }
+
+    private func prepare(_ clusterID: UInt64, now: Timestamp) -> Result<String?, ArchiveError> {
+        // By now another may have opened what would be changed here.
+        guard !Task.isCancelled else { return .failure(ArchiveError("the archive is not followed any more")) }
+        return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
+    }
+
+    private func send(
+        _ spooled: Spooled, _ kept: KeptSnapshots?, isLast: Bool, now: Timestamp
+    ) -> Result<Delivery, ArchiveError> {
+        Result { () throws(ArchiveError) in
+            let mirror = try self.opened()
+            var delivery = Delivery(sent: try mirror.send(spooled, isLast: isLast, now: now))
+            do throws(ArchiveError) {
+                delivery.proof = try kept.map { kept throws(ArchiveError) in try mirror.retain(kept) } ?? nil
+            } catch {
+                delivery.retention = error
+            }
+            delivery.safe = mirror.safe.map { Safe(location: $0.0, through: $0.through) }
+            delivery.loss = mirror.loss
+            delivery.news = mirror.takeNews()
+            return delivery
+        }
+    }
+
+    private func opened() throws(ArchiveError) -> ArchiveMirror {
+        if let mirror { return mirror }
+        var settings = ArchiveMirror.Settings()
+        settings.lag = self.route.patience ?? settings.lag
+        let files = try self.files()
+        let mirror = ArchiveMirror(
+            spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk, settings: settings)
+        self.mirror = mirror
+        return mirror
+    }
+}

@@ -1,0 +1,254 @@
+internal import Backups
+internal import EtcdAPI
+internal import EtcdWire
+internal import Platform
+
+/// One cluster's archive and the watch stream that it is compared with, on a thread that may block.
+actor LogArchiveFollower {
+    private let thread: WorkerThread
+    private let archiver: LogArchiver
+    private var source: LogArchives.Source
+    private var agreement = WatchAgreement()
+    /// The revision that the next watch starts from; 0 until ``beginComparison(after:)``.
+    private var nextRevision: Int64 = 0
+    /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
+    private var goal: Int64 = 0
+    private var events: [WatchEvent] = []
+    /// Whether the archive has caught up, so that it will receive all that the stream reports from now on.
+    private var isReady = false
+    /// The archive on this machine.
+    private var local: ArchiveObservation?
+    /// Where it is sent to a bucket: what is known of that.
+    private var remote: SentArchiveState?
+    /// Whether the archiver waits for what the bucket has: the archive here is to continue that.
+    private var awaitsBucket: Bool
+    private var isClosed = false
+    /// How far the archive here was durable after the last round that succeeded.
+    private var spooled: Spooled?
+    private let disk: any Disk
+    private var now = Timestamp(seconds: 0)
+
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
+
+    init(_ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread) {
+        self.thread = thread
+        self.source = source
+        self.disk = disk
+        self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk)
+        self.awaitsBucket = source.bucket != nil
+        self.remote = source.bucket.map { SentArchiveState(bucket: $0.path, spool: source.root) }
+    }
+
+    var observation: ArchiveObservation? {
+        guard let remote else { return self.local }
+        return remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now)
+    }
+
+    func close() {
+        self.isClosed = true
+        self.archiver.close()
+    }
+
+    func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
+        self.source = source
+        return self.observation
+    }
+
+    /// Copies what is new.
+    /// - Returns: How long to wait before the next round.
+    func round(now: Timestamp) -> Duration {
+        let pause = self.pause
+        self.now = now
+        guard !self.isClosed, !self.awaitsBucket else { return pause }
+        do throws(ArchiveError) {
+            try self.requireOwnership()
+            let progress = try self.archiver.round(
+                following: self.source.log, commit: self.source.commit, now: now)
+            // What is in a bucket is removed there by whoever sends, and here once it has arrived.
+            let kept = self.remote == nil ? self.source.kept : nil
+            let proof = try kept.map { kept throws(ArchiveError) in try self.archiver.retain(kept) }
+            self.observe(progress, proof ?? nil)
+            self.spooled = self.archiver.spooled
+            if let local { self.remote?.add(local, at: now) }
+            return progress.position.index < progress.commit ? .zero : pause
+        } catch {
+            if self.local == nil {
+                let nowhere = LogPosition(index: 0, term: 0)
+                self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
+            }
+            self.local?.failure = error.message
+            return max(pause, .seconds(1))
+        }
+    }
+
+    /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.
+    private func requireOwnership() throws(ArchiveError) {
+        guard self.source.bucket == nil, let writer = self.source.writer, let slash = self.source.root.lastIndex(of: "/")
+        else { return }
+        do throws(BackupError) {
+            try writer.requireOwnership(of: DirectoryFiles(path: String(self.source.root[...slash]), disk: self.disk))
+        } catch {
+            // Releases the archive's lock for the new owner.
+            if error.code == .refused { self.archiver.close() }
+            throw ArchiveError(error.message)
+        }
+    }
+
+    private var pause: Duration { min(max(self.source.maxLag / 8, .milliseconds(100)), .seconds(1)) }
+
+    private func observe(_ progress: LogArchiver.Progress, _ proof: TimeMark?) {
+        var observation = ArchiveObservation(
+            base: progress.base, position: progress.position, clusterID: String(progress.clusterID, radix: 16),
+            openedAt: progress.openedAt)
+        observation.completeUntil = progress.completeUntil
+        observation.began = progress.began
+        observation.disagreement = self.local?.disagreement
+        observation.disagreementRevision = self.local?.disagreementRevision ?? .max
+        observation.proof = proof
+        if let before = self.local?.clusterID, !before.isEmpty, before != observation.clusterID {
+            // Another cluster has taken its place: what the stream reported of the old one does not concern it.
+            self.forgetStream()
+            observation.disagreement = nil
+        }
+        if progress.position.index >= progress.commit { self.isReady = true }
+        do throws(WatchAgreement.Disagreement) {
+            if self.isReady { try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) }
+        } catch {
+            observation.disagreement = error.description
+            observation.disagreementRevision = error.revision
+        }
+        self.local = observation
+    }
+
+    private func forgetStream() {
+        self.agreement = WatchAgreement()
+        self.nextRevision = 0
+        self.isReady = false
+    }
+
+    /// Where the next watch starts; nil while the archive has not caught up.
+    func nextWatch() -> (endpoints: [String], credentials: ClientCredentials?, revision: Int64)? {
+        guard self.isReady, !self.source.endpoints.isEmpty else { return nil }
+        return (self.source.endpoints, self.source.credentials, self.nextRevision)
+    }
+
+    /// Starts the comparison after the revision of a linearizable read. The revision that a watch reports will not do: a member
+    /// that lags reports an old one, and its stream would then repeat entries that were archived before the comparison began.
+    func beginComparison(after header: ResponseHeader) {
+        guard self.isReady, self.nextRevision == 0, String(header.clusterID, radix: 16) == self.local?.clusterID else { return }
+        self.nextRevision = header.revision + 1
+    }
+
+    /// Receives a response of the watch stream.
+    /// - Returns: Whether the stream has sent all that there was when it began.
+    func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
+        if response.canceled {
+            // The history since was compacted, or etcd's users are on: it can no longer be compared.
+            self.nextRevision = 0
+            self.agreement = WatchAgreement()
+            return true
+        }
+        // The stream belongs to the cluster before.
+        guard self.nextRevision > 0 else { return true }
+        if response.created {
+            self.goal = response.header.revision
+            self.events = []
+            return self.nextRevision > self.goal
+        }
+        self.events += response.events
+        guard !response.fragment else { return false }
+        self.agreement.add(self.events, at: time)
+        if let last = self.events.last { self.nextRevision = last.kv.modRevision + 1 }
+        self.events = []
+        return self.nextRevision > self.goal
+    }
+
+    // MARK: The bucket
+
+    /// What is to be done with the bucket now.
+    enum Errand: Sendable {
+        case send(Spooled, KeptSnapshots?)
+        /// To make the archive here continue what the bucket has of a cluster's log. The archiver waits for it.
+        /// - Parameter canGoOn: Whether the archiver could go on without: there is an archive of that log here.
+        case prepare(UInt64, canGoOn: Bool)
+    }
+
+    /// - Parameter isLast: Whether what is here is sent even where no round succeeds any more.
+    /// - Returns: Nil where there is nothing.
+    func errand(now: Timestamp, isLast: Bool = false) -> Errand? {
+        guard !self.isClosed, self.remote != nil else { return nil }
+        guard self.awaitsBucket else {
+            return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0, self.source.kept) }
+        }
+        // Without a log there is nothing to archive yet.
+        guard let clusterID = LogIdentity.clusterID(ofLog: self.source.log, self.disk) else { return nil }
+        do throws(BackupError) {
+            let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
+            return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })
+        } catch {
+            self.remote?.receive(ArchiveError(error.message), at: now)
+            return nil
+        }
+    }
+
+    /// Whether the bucket has all that is here.
+    var isSent: Bool { !self.awaitsBucket && self.local != nil && self.unsent == nil }
+
+    /// Whether the archiver may go on, and has nothing to send yet.
+    var needsRound: Bool { !self.awaitsBucket && self.spooled == nil }
+
+    /// What only this machine has of the log, for a person to read; nil where that is nothing.
+    var unsent: String? { self.remote?.unsent(of: self.local) }
+
+    /// Lets the archiver go on though the bucket does not answer.
+    func goOn() {
+        self.awaitsBucket = false
+    }
+
+    /// - Parameter result: What was done to the archive here.
+    func prepare(with result: Result<String?, ArchiveError>, canGoOn: Bool, at now: Timestamp) {
+        guard !self.isClosed else { return }
+        self.now = now
+        switch result {
+        case .success(let news):
+            self.awaitsBucket = false
+            // The archiver may not see again what the stream told of.
+            if news != nil { self.forgetStream() }
+        case .failure(let error):
+            self.remote?.receive(error, at: now)
+            // What can go on without the bucket does so until it is asked again.
+            if canGoOn { self.awaitsBucket = false }
+        }
+    }
+
+    func receive(_ result: Result<ArchiveSender.Delivery, ArchiveError>, at now: Timestamp) {
+        guard !self.isClosed else { return }
+        self.now = now
+        do throws(ArchiveError) {
+            let delivery = try result.get()
+            self.remote?.receive(delivery, at: now)
+            // What has arrived need not be here any more.
+            if let safe = delivery.safe { self.prune(safe) }
+        } catch {
+            self.remote?.receive(error, at: now)
+            guard error.isConflict else { return }
+            self.archiver.close()
+            self.awaitsBucket = true
+            self.spooled = nil
+        }
+    }
+
+    private func prune(_ safe: ArchiveSender.Safe) {
+        do throws(ArchiveError) {
+            try self.archiver.pruneSpool(safe.location, through: safe.through)
+        } catch {
+            self.local?.failure = error.message
+        }
+    }
+
+    /// How long to wait before the bucket is asked again.
+    var sendingPause: Duration {
+        let failures = self.remote?.failures ?? 0
+        return failures == 0 ? self.pause : max(self.pause, .seconds(1 << min(failures - 1, 4)))
+    }
+}

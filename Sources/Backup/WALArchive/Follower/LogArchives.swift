@@ -1,0 +1,294 @@
+public import Backups
+package import EtcdAPI
+internal import EtcdWire
+public import Platform
+internal import Synchronization
+
+/// The archives of all clusters that want one, followed beside the reconcilers while this controller leads.
+///
+/// Each cluster's log is read from the data directory of one member; the cluster's watch stream is followed beside it, and
+/// must tell the same. What to follow is said again at each look at a cluster, and what is not said any more is let go.
+///
+/// Where the backup store is a bucket, an archive is written on this machine all the same, and sent from there. Each cluster
+/// has a thread for writing and one for sending, so that a store that does not answer holds up nothing else.
+public final class LogArchives: Sendable {
+    private let disk: any Disk
+    private let clock: any WallClock
+    private let buckets: (any BackupStores)?
+    private let tell: @Sendable (String) -> Void
+    private let state = Mutex(State())
+    /// By their name and the archive's directory. An executor lives as long as the program.
+    private let threads = Mutex<[[String]: WorkerThread]>([:])
+
+    /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
+    private static let patience: Duration = .milliseconds(250)
+
+    private struct State {
+        var leads = false
+        var followed: [String: Following] = [:]
+    }
+
+    private struct Following {
+        var route: Source.Route
+        var follower: LogArchiveFollower
+        let latest = LatestObservation()
+        var tasks: [Task<Void, Never>]
+        /// Where the archive is sent to a bucket: who does, in which of the tasks.
+        var sending: (sender: ArchiveSender, task: Task<Void, Never>)?
+    }
+
+    /// What is to be followed for one cluster.
+    package struct Source: Sendable, Hashable {
+        /// What its archives are marked with.
+        package var cluster: String
+        /// The directory in which the cluster's archives are written.
+        package var root: String
+        /// The bucket that they are sent to; nil where the directory is in the backup store itself.
+        package var bucket: BackupPlace?
+        /// The directory of a member's log.
+        package var log: String
+        /// Client URLs of the members that run.
+        package var endpoints: [String]
+        /// What to show them.
+        package var credentials: ClientCredentials?
+        /// What that member said of its log, if it leads.
+        package var commit: LogArchiver.Commit?
+        package var maxLag: Duration
+        /// What is to stay in the archives; nil while that is not certain.
+        package var kept: KeptSnapshots?
+        /// Who must own the backup store for the archive there to be changed; nil to skip that check.
+        package var writer: StoreWriter?
+
+        package init(
+            cluster: String, root: String, bucket: BackupPlace? = nil, log: String, endpoints: [String],
+            credentials: ClientCredentials? = nil, commit: LogArchiver.Commit? = nil, maxLag: Duration,
+            kept: KeptSnapshots? = nil, writer: StoreWriter? = nil
+        ) {
+            self.cluster = cluster
+            self.root = root
+            self.bucket = bucket
+            self.log = log
+            self.endpoints = endpoints
+            self.credentials = credentials
+            self.commit = commit
+            self.maxLag = maxLag
+            self.kept = kept
+            self.writer = writer
+        }
+
+        /// What is archived, and how it gets where: when that changes, it is begun anew.
+        struct Route: Sendable, Hashable {
+            var cluster: String
+            var root: String
+            var bucket: BackupPlace?
+            /// For how long an entry may wait to be sent.
+            var patience: Duration?
+            var writer: StoreWriter?
+        }
+
+        var route: Route {
+            // The rest is for the way there, and for the store's answer.
+            let patience = min(self.maxLag * 3 / 5, .seconds(60))
+            return Route(
+                cluster: self.cluster, root: self.root, bucket: self.bucket, patience: self.bucket == nil ? nil : patience,
+                writer: self.writer)
+        }
+    }
+
+    /// - Parameters:
+    ///   - disk: Has the members' logs, and reads by path what is in any backup store.
+    ///   - buckets: Nil where there are none.
+    ///   - tell: Is told what a person may want to know later: a sentence without its full stop.
+    public init(
+        disk: any Disk, clock: any WallClock, buckets: (any BackupStores)? = nil,
+        tell: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
+        self.disk = disk
+        self.clock = clock
+        self.buckets = buckets
+        self.tell = tell
+    }
+
+    /// From here on, what is asked for is followed: nobody else does, for this controller leads.
+    public func begin() {
+        self.state.withLock { $0.leads = true }
+    }
+
+    /// Lets go of everything, so that another controller may go on.
+    /// - Parameter limit: For how long what buckets lack may be sent first. What they lack then is told.
+    public func end(sendingFor limit: Duration = .zero) async {
+        let all = self.state.withLock { state in
+            defer { state = State() }
+            return Array(state.followed.values)
+        }
+        if limit > .zero { await self.sendRest(of: all, within: limit) }
+        for following in all { await self.stop(following) }
+    }
+
+    /// Stops archiving one cluster.
+    package func end(_ key: String) async {
+        guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return }
+        await self.stop(following)
+    }
+
+    private func sendRest(of all: [Following], within limit: Duration) async {
+        for following in all { for task in following.tasks { task.cancel() } }
+        let (clock, tell) = (self.clock, self.tell)
+        // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
+        let rests = all.compactMap { following -> Task<Void, Never>? in
+            guard let (sender, task) = following.sending else { return nil }
+            let follower = following.follower
+            return Task {
+                await Platform.within(limit, clock) {
+                    await task.value
+                    await sender.finish(with: follower, clock)
+                }
+                if let rest = await follower.unsent { tell(rest) }
+            }
+        }
+        for rest in rests { await rest.value }
+    }
+
+    private func stop(_ following: Following) async {
+        for task in following.tasks { task.cancel() }
+        await within(BackupThreads.responseTimeout, self.clock) { [follower = following.follower] in await follower.close() }
+    }
+
+    /// The state of a cluster's archive; nil while none is followed.
+    package func observation(of key: String) async -> ArchiveObservation? {
+        guard let following = self.state.withLock({ $0.followed[key] }) else { return nil }
+        return await following.latest.refresh(within: BackupThreads.responseTimeout, self.clock) {
+            [follower = following.follower] in
+            await follower.observation
+        }
+    }
+
+    /// Archives a cluster's log from now on, and returns the state of the archive.
+    /// - Parameter key: The cluster's place among all clusters, which another one may have taken since.
+    package func follow(_ key: String, _ source: Source, _ connector: any EtcdConnector) async -> ArchiveObservation? {
+        let former = self.state.withLock { state -> Following? in
+            guard let following = state.followed[key], following.route != source.route else { return nil }
+            return state.followed.removeValue(forKey: key)
+        }
+        if let former { await self.stop(former) }
+        let following = self.state.withLock { state -> Following? in
+            guard state.leads else { return nil }
+            if let following = state.followed[key] { return following }
+            let follower = LogArchiveFollower(source, disk: self.disk, on: self.thread(named: "archives", for: source.root))
+            let sender = self.sender(for: source.route)
+            // One that was let go may still be changing what is here.
+            let settled = Task { await sender?.settle() }
+            var tasks = [
+                Task { [clock] in
+                    await settled.value
+                    await Self.copy(follower, clock)
+                },
+                Task { [clock] in await Self.listen(follower, connector, clock) },
+            ]
+            var sending: (ArchiveSender, Task<Void, Never>)?
+            if let sender {
+                let task = Task { [clock, tell] in
+                    await settled.value
+                    await Self.send(follower, sender, clock, tell)
+                }
+                tasks.append(task)
+                sending = (sender, task)
+            }
+            state.followed[key] = Following(route: source.route, follower: follower, tasks: tasks, sending: sending)
+            return state.followed[key]
+        }
+        guard let following else { return nil }
+        return await following.latest.refresh(within: Self.patience, self.clock) { [follower = following.follower] in
+            await follower.redirect(to: source)
+        }
+    }
+
+    private func sender(for route: Source.Route) -> ArchiveSender? {
+        guard let bucket = route.bucket else { return nil }
+        let thread = self.thread(named: "archives.send", for: route.root)
+        return ArchiveSender(route, to: bucket, in: self.buckets, disk: self.disk, on: thread)
+    }
+
+    private func thread(named name: String, for root: String) -> WorkerThread {
+        self.threads.withLock { threads in
+            let thread = threads[[name, root]] ?? WorkerThread(named: name)
+            threads[[name, root]] = thread
+            return thread
+        }
+    }
+
+    private static func send(
+        _ follower: LogArchiveFollower, _ sender: ArchiveSender, _ clock: any WallClock,
+        _ tell: @escaping @Sendable (String) -> Void
+    ) async {
+        while !Task.isCancelled {
+            if let news = await sender.turn(with: follower, clock) { tell(news) }
+            try? await clock.sleep(for: await follower.sendingPause)
+        }
+    }
+
+    private static func copy(_ follower: LogArchiveFollower, _ clock: any WallClock) async {
+        while !Task.isCancelled {
+            let pause = await follower.round(now: clock.now())
+            try? await clock.sleep(for: pause)
+        }
+    }
+
+    /// Reads the watch stream in strides: each receives what happened since the last one in few responses, and then ends. A
+    /// stream that stays open costs a response for every write, and many times what the archive costs.
+    private static func listen(
+        _ follower: LogArchiveFollower, _ connector: any EtcdConnector, _ clock: any WallClock
+    ) async {
+        while !Task.isCancelled {
+            if let (endpoints, credentials, revision) = await follower.nextWatch() {
+                let connection = connector.connect(to: endpoints, timeout: .seconds(5), as: credentials)
+                if revision > 0 {
+                    let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
+                    await Self.stride(request, connection, follower, clock)
+                } else if let read = try? await connection.range(RangeRequest(key: [0])) {
+                    await follower.beginComparison(after: read.header)
+                }
+            }
+            try? await clock.sleep(for: .seconds(1))
+        }
+    }
+
+    private static func stride(
+        _ request: WatchCreateRequest, _ connection: any EtcdConnection, _ follower: LogArchiveFollower, _ clock: any WallClock
+    ) async {
+        let (ends, end) = AsyncStream.makeStream(of: Void.self)
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                // Whatever ends the stream, the next one continues from here.
+                try? await connection.watch(request) { response in
+                    if await follower.receive(response, at: clock.now()) { end.finish() }
+                }
+                end.finish()
+            }
+            for await _ in ends {}
+            group.cancelAll()
+        }
+    }
+}
+
+/// The last state that a follower reported, for callers that must not wait for its thread.
+private final class LatestObservation: Sendable {
+    private let state = Mutex<(value: ArchiveObservation?, isPending: Bool)>((nil, false))
+
+    /// Asks for a new state, unless the last request is still pending, and returns the newest one there is after `limit`.
+    func refresh(
+        within limit: Duration, _ clock: any WallClock, _ ask: @escaping @Sendable () async -> ArchiveObservation?
+    ) async -> ArchiveObservation? {
+        let wasPending = self.state.withLock { state in
+            defer { state.isPending = true }
+            return state.isPending
+        }
+        if !wasPending {
+            await within(limit, clock) {
+                let value = await ask()
+                self.state.withLock { $0 = (value, false) }
+            }
+        }
+        return self.state.withLock { $0.value }
+    }
+}

@@ -1,0 +1,184 @@
+internal import Backups
+internal import Platform
+
+/// What is known of an archive that is written on this machine and sent to a bucket from there.
+struct SentArchiveState: Sendable {
+    /// A failure that lasts as long is told, though no entry waits. Stores that do not answer come back by themselves, as a
+    /// rule.
+    private static let patience: Duration = .seconds(60)
+    /// Two conflicts within this time are no change of controllers any more.
+    private static let conflictMemory: Duration = .seconds(600)
+
+    private struct Failure {
+        var message: String
+        var since: Timestamp
+        /// Whether entries arrive all the same.
+        var isOfRetention = false
+    }
+
+    /// The store, and the directory on this machine: for people to read.
+    private let bucket: String
+    private let spool: String
+    private var clusterID = ""
+    private var sent: ArchiveMirror.Sent?
+    private var completeUntil: Timestamp?
+    private var proof: TimeMark?
+    private var loss: ArchiveMirror.Loss?
+    private var waiting = WaitingEntries()
+    private var failure: Failure?
+    private var conflict: (message: String, last: Timestamp, isRepeated: Bool)?
+    /// How many calls in a row have failed.
+    private(set) var failures = 0
+
+    init(bucket: String, spool: String) {
+        self.bucket = bucket
+        self.spool = spool
+    }
+
+    // MARK: What happens
+
+    /// The archive on this machine has grown, or is known to be complete until later.
+    mutating func add(_ local: ArchiveObservation, at now: Timestamp) {
+        // The entries of another cluster are counted anew.
+        if local.clusterID != self.clusterID {
+            self.clusterID = local.clusterID
+            self.waiting = WaitingEntries()
+        }
+        self.waiting.add(local.position.index, at: now)
+        // While the bucket has all that there is, what this machine knows of the time holds for it too.
+        if self.isOf(local), self.sent?.position == local.position {
+            self.completeUntil = [self.completeUntil, local.completeUntil].compactMap(\.self).max()
+        }
+    }
+
+    mutating func receive(_ delivery: ArchiveSender.Delivery, at now: Timestamp) {
+        self.failures = 0
+        self.proof = delivery.proof
+        self.loss = delivery.loss
+        if let sent = delivery.sent {
+            let isNew = self.sent?.clusterID != sent.clusterID || self.sent?.base != sent.base
+            self.completeUntil = [isNew ? nil : self.completeUntil, sent.completeUntil].compactMap(\.self).max()
+            self.waiting.remove(through: sent.position.index)
+        }
+        self.sent = delivery.sent
+        if let retention = delivery.retention {
+            self.fail(retention.message, isOfRetention: true, at: now)
+        } else {
+            self.failure = nil
+        }
+    }
+
+    mutating func receive(_ error: ArchiveError, at now: Timestamp) {
+        self.failures += 1
+        guard error.isConflict else { return self.fail(error.message, isOfRetention: false, at: now) }
+        // A controller that led before may have been the last to write: what is here is made to follow that.
+        let isRepeated = self.conflict.map { now - $0.last < Self.conflictMemory } ?? false
+        self.conflict = (error.message, now, isRepeated)
+    }
+
+    private mutating func fail(_ message: String, isOfRetention: Bool, at now: Timestamp) {
+        let since = self.failure.flatMap { $0.isOfRetention == isOfRetention ? $0.since : nil } ?? now
+        self.failure = Failure(message: message, since: since, isOfRetention: isOfRetention)
+    }
+
+    // MARK: What is told
+
+    /// - Parameters:
+    ///   - local: The archive on this machine; nil while there is none.
+    ///   - maxLag: An entry that waits for longer makes a failure worth telling.
+    func observation(of local: ArchiveObservation?, maxLag: Duration, now: Timestamp) -> ArchiveObservation? {
+        var seen: ArchiveObservation
+        if let local, let sent, self.isOf(local) {
+            seen = local
+            seen.base = sent.base
+            seen.openedAt = sent.openedAt
+            seen.position = sent.position
+            seen.completeUntil = self.completeUntil
+            seen.proof = self.proof
+            seen.lacksSince = self.waiting.since(after: sent.position.index)
+            seen.loss = self.loss.map { LostLog(message: $0.message, foundAt: $0.foundAt) }
+        } else {
+            // What the bucket has is not known yet: what was told of it before still holds.
+            let nowhere = LogPosition(index: 0, term: 0)
+            seen = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
+            seen.failure = local?.failure
+            seen.disagreement = local?.disagreement
+            seen.disagreementRevision = local?.disagreementRevision ?? .max
+        }
+        seen.spool = local.map {
+            SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)
+        }
+        seen.failure = seen.failure ?? self.problem(local, seen.lacksSince, maxLag, now)
+        return local == nil && seen.failure == nil ? nil : seen
+    }
+
+    /// What the bucket lacks of the log, and why, for a person to read; nil where that is nothing.
+    func unsent(of local: ArchiveObservation?) -> String? {
+        guard let local, !local.clusterID.isEmpty else {
+            return self.failure.map { "the log is not archived yet: \($0.message)" }
+        }
+        var what = "the archive of the log"
+        var since: Timestamp?
+        if let sent, self.isOf(local) {
+            guard local.position.index > sent.position.index else { return nil }
+            since = self.waiting.since(after: sent.position.index)
+            what = "the last \(local.position.index - sent.position.index) entries of the log"
+        }
+        let why = self.failure.map { ": \($0.message)" } ?? self.conflict.map { ": \($0.message)" } ?? ""
+        return "\(what), up to entry \(local.position.index)\(since.map { " and since \($0)" } ?? ""), could not be sent to "
+            + "\(self.bucket), and may be in \(self.spool) of this machine alone\(why)"
+    }
+
+    private func isOf(_ local: ArchiveObservation) -> Bool {
+        self.sent.map { String($0.clusterID, radix: 16) == local.clusterID } ?? false
+    }
+
+    private func problem(
+        _ local: ArchiveObservation?, _ lacksSince: Timestamp?, _ maxLag: Duration, _ now: Timestamp
+    ) -> String? {
+        if let conflict, conflict.isRepeated, now - conflict.last < Self.conflictMemory {
+            return "\(conflict.message). Only one may: give the other cluster a bucket or a prefix of its own"
+        }
+        guard let failure else { return nil }
+        if failure.isOfRetention {
+            guard now - failure.since >= Self.patience else { return nil }
+            return "\(failure.message). The log is still archived, but old segments are not removed"
+        }
+        guard local != nil else {
+            return "\(failure.message). The log is archived once \(self.bucket) answers: it may have the beginning"
+        }
+        let isLate = lacksSince.map { now - $0 > maxLag } ?? false
+        guard isLate || now - failure.since >= Self.patience else { return nil }
+        let since = min(lacksSince ?? failure.since, failure.since)
+        return "\(failure.message). The log goes on being archived on this machine, in \(self.spool); nothing has arrived in "
+            + "\(self.bucket) since \(since)"
+    }
+}
+
+/// Since when entries wait to be sent.
+struct WaitingEntries: Sendable {
+    /// How many moments are told apart. A bucket may be away for days.
+    private static let most = 512
+
+    /// Up to which entry the archive came, and when. Both rise.
+    private var marks: [(index: UInt64, time: Timestamp)] = []
+
+    mutating func add(_ index: UInt64, at time: Timestamp) {
+        guard index > self.marks.last?.index ?? 0 else { return }
+        self.marks.append((index, time))
+        guard self.marks.count > Self.most else { return }
+        // Of two neighbours the later entries count as old as the earlier ones.
+        self.marks = stride(from: 0, to: self.marks.count, by: 2).map { place in
+            (self.marks[min(place + 1, self.marks.count - 1)].index, self.marks[place].time)
+        }
+    }
+
+    mutating func remove(through index: UInt64) {
+        self.marks.removeAll { $0.index <= index }
+    }
+
+    /// When the first entry after another one came; nil where there is none.
+    func since(after index: UInt64) -> Timestamp? {
+        self.marks.first { $0.index > index }?.time
+    }
+}

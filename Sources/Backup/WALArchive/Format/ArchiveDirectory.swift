@@ -1,0 +1,239 @@
+public import Backups
+internal import Digests
+internal import Glibc
+public import Platform
+
+/// A directory with the archived log of one cluster, without gaps from one entry on.
+///
+/// Its segments are a write-ahead log as etcd writes it, so that etcd's own tools can read it. A closed segment has a
+/// manifest, `SEGMENT.manifest.json`, with its hash and that of the manifest before; the newest segment is still open and
+/// has none. `SEGMENT.times` says when entries were seen. Once old segments were removed, `start.json` says where the
+/// archive begins now. Its files are read by path through a disk, and small ones written through the store's files. Every call
+/// blocks.
+public struct ArchiveDirectory: Sendable {
+    static let manifestSuffix = ".manifest.json"
+    static let timesSuffix = ".times"
+    static let startName = "start.json"
+    /// Of a folder with the pieces of a segment, in a bucket.
+    static let piecesSuffix = ArchivePiece.folderSuffix
+    private static let segmentSuffix = ".wal"
+    /// The largest file of time marks that is read, in bytes.
+    private static let maximumTimes: Int64 = 64 << 20
+
+    public let path: String
+    let disk: any Disk
+    let files: any BackupFiles
+    /// What the names of its files begin with in the store: empty, or with a `/` at its end.
+    let folder: String
+
+    /// One in a bucket can only be read; ``ArchiveRoot/directory(_:)`` gives one that can be changed.
+    public init(_ path: String, disk: any Disk) {
+        self.init(path, disk: disk, files: DirectoryFiles(path: path, disk: disk), folder: "")
+    }
+
+    init(_ path: String, disk: any Disk, files: any BackupFiles, folder: String) {
+        self.path = path
+        self.disk = disk
+        self.files = files
+        self.folder = folder
+    }
+
+    /// What an archive holds.
+    public struct Catalog: Sendable, Hashable {
+        /// Oldest first, each following the one before it.
+        public var closed: [ArchivedSegment] = []
+        /// Names of segments that have no manifest yet, in their order: one, or two where a crash came between opening one
+        /// and closing the one before.
+        public var open: [String] = []
+        /// What is wrong with each damaged file, by name.
+        public var damaged: [String: String] = [:]
+
+        /// The entry before the archive's first, where older segments were removed.
+        public var start: LogPosition?
+
+        /// The hash that the next manifest names.
+        var head = ""
+        /// The first segment's name, where older ones were removed.
+        var first = ""
+        /// All names, sorted.
+        var names: [String] = []
+        /// Whether a file went or changed while it was looked at.
+        var isMoving = false
+    }
+
+    /// Reads every manifest and checks the size of every closed segment. The catalog names damaged files; errors are thrown
+    /// where the archive, or a bucket with it, cannot be read at all.
+    public func catalog() throws(BackupError) -> Catalog {
+        var catalog = try self.look()
+        // What retention removes meanwhile looks like damage.
+        for _ in 0..<2 where catalog.isMoving { catalog = try self.look() }
+        return catalog
+    }
+
+    private func look() throws(BackupError) -> Catalog {
+        let disk = (self.disk as? BackupDisk)?.forOneLook() ?? self.disk
+        var catalog = Catalog()
+        do throws(DiskError) { catalog.names = try disk.list(self.path) } catch {
+            guard error.code == ENOENT else { throw BackupError(wrapping: error) }
+        }
+        let all = Set(catalog.names)
+        if all.contains(Self.startName) { try self.readStart(into: &catalog, all, disk) }
+        let kept = catalog.names.filter { $0 >= catalog.first }
+        // A manifest without its segment means that the segment is lost.
+        for name in kept where name.hasSuffix(Self.manifestSuffix) {
+            let segment = String(name.dropLast(Self.manifestSuffix.count))
+            if !all.contains(segment) { catalog.damaged[segment] = "is missing, though its manifest is here" }
+        }
+        for name in kept where name.hasSuffix(Self.segmentSuffix) {
+            guard all.contains(name + Self.manifestSuffix) else {
+                catalog.open.append(name)
+                continue
+            }
+            if let first = catalog.open.first {
+                catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, though later segments have"
+            }
+            try self.add(name, to: &catalog, disk)
+        }
+        return catalog
+    }
+
+    private func readStart(into catalog: inout Catalog, _ all: Set<String>, _ disk: any Disk) throws(BackupError) {
+        try self.noting(Self.startName, in: &catalog) { catalog throws(BackupError) in
+            let path = "\(self.path)/\(Self.startName)"
+            let start = try ArchiveStart(decoding: try self.read(path, limit: 1 << 20, disk, gone: .conflict), of: path)
+            catalog.start = start.after
+            catalog.head = start.previous
+            catalog.first = start.first
+            if !all.contains(start.first) { catalog.damaged[start.first] = "is missing, though the archive begins with it" }
+        }
+    }
+
+    private func add(_ name: String, to catalog: inout Catalog, _ disk: any Disk) throws(BackupError) {
+        try self.noting(name, in: &catalog) { catalog throws(BackupError) in
+            let path = "\(self.path)/\(name)\(Self.manifestSuffix)"
+            let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
+            let segment = try ArchivedSegment(decoding: bytes, of: path)
+            guard segment.name == name else {
+                throw BackupError(.damaged, "\(path): describes \(segment.name), which does not match its name")
+            }
+            let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
+            guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was looked at") }
+            guard size == segment.sizeBytes else {
+                throw BackupError(
+                    .damaged, "\(self.path)/\(name): has \(size) bytes, not the \(segment.sizeBytes) of its manifest")
+            }
+            let before = catalog.closed.last?.last ?? catalog.start
+            guard segment.previous == catalog.head, before == nil || segment.after == before else {
+                let what = catalog.closed.last.map { "the manifest before it, of \($0.name)" } ?? "where the archive begins"
+                throw BackupError(.damaged, "\(path): does not follow \(what)")
+            }
+            catalog.closed.append(segment)
+            catalog.head = sha256(bytes)
+        }
+    }
+
+    /// Notes in the catalog what is wrong with a file.
+    private func noting(
+        _ name: String, in catalog: inout Catalog, _ work: (inout Catalog) throws(BackupError) -> Void
+    ) throws(BackupError) {
+        do throws(BackupError) { try work(&catalog) } catch {
+            switch error.code {
+            case .conflict: catalog.isMoving = true
+            // A bucket that cannot be reached says nothing about its files.
+            case .unavailable: throw error
+            case .disk where SnapshotLocation.isInBucket(self.path): throw error
+            default: break
+            }
+            catalog.damaged[name] = error.message
+        }
+    }
+
+    /// Closes a segment that will not change any more: hashes it, and writes its manifest durably.
+    public func close(
+        _ name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
+        closedAt: Timestamp
+    ) throws(BackupError) -> ArchivedSegment {
+        let catalog = try self.catalog()
+        let (size, hash) = try self.hash(name, progress: nil)
+        let segment = ArchivedSegment(
+            name: name, cluster: cluster, clusterID: clusterID, after: after, last: last, openedAt: openedAt,
+            closedAt: closedAt, sizeBytes: size, sha256: hash, previous: catalog.head)
+        try self.files.put("\(self.folder)\(name)\(Self.manifestSuffix)", segment.encoded(), if: .always)
+        return segment
+    }
+
+    /// Reads a closed segment again and compares it with its manifest.
+    /// - Parameter progress: Called now and then with the bytes read.
+    public func verify(_ segment: ArchivedSegment, progress: ((Int64) -> Void)? = nil) throws(BackupError) {
+        let (size, hash) = try self.hash(segment.name, progress: progress)
+        guard size == segment.sizeBytes, hash == segment.sha256 else {
+            throw BackupError(
+                .damaged,
+                "\(self.path)/\(segment.name): its \(size) bytes have hash \(hash), its manifest says "
+                    + "\(segment.sizeBytes) bytes with hash \(segment.sha256)")
+        }
+    }
+
+    private func hash(_ name: String, progress: ((Int64) -> Void)?) throws(BackupError) -> (Int64, String) {
+        try self.onDisk { () throws(DiskError) in
+            let file = try self.disk.open("\(self.path)/\(name)", .read)
+            defer { try? file.close() }
+            var hasher = SHA256()
+            var offset: Int64 = 0
+            while true {
+                let bytes = try file.read(at: offset, count: 1 << 20)
+                if bytes.isEmpty { break }
+                hasher.update(bytes)
+                offset += Int64(bytes.count)
+                progress?(offset)
+            }
+            return (offset, hexadecimal(hasher.finalize()))
+        }
+    }
+
+    // MARK: Times
+
+    /// The time marks of a segment, oldest first.
+    public func times(of segment: String) throws(BackupError) -> [TimeMark] {
+        let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
+        guard try self.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else { return [] }
+        return try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk), of: path).marks
+    }
+
+    /// Continues the marks of a segment. The rest of a line that an interrupted writer left is overwritten.
+    public func marker(of segment: String) throws(BackupError) -> TimeMarker {
+        let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
+        let isNew = try self.onDisk { () throws(DiskError) in try self.disk.stat(path) } == nil
+        let end = isNew ? 0 : try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk), of: path).bytes
+        let file = try self.onDisk { () throws(DiskError) in
+            let file = try self.disk.open(path, .create)
+            try file.truncate(to: Int64(end))
+            if isNew { try self.disk.syncDirectory(self.path) }
+            return file
+        }
+        return TimeMarker(file, end: Int64(end))
+    }
+
+    /// - Parameter gone: What it is called when the file has gone or changed since it was listed.
+    private func read(
+        _ path: String, limit: Int64, _ disk: any Disk, gone: BackupError.Code = .disk
+    ) throws(BackupError) -> [UInt8] {
+        let (size, file) = try self.onDisk(gone: gone) { () throws(DiskError) in
+            let file = try disk.open(path, .read)
+            return (try file.size(), file)
+        }
+        defer { try? file.close() }
+        guard size <= limit else {
+            throw BackupError(.damaged, "\(path): has \(size) bytes, more than the \(limit) that it may have")
+        }
+        return try self.onDisk(gone: gone) { () throws(DiskError) in try file.read(at: 0, count: Int(size)) }
+    }
+
+    private func onDisk<Value>(
+        gone: BackupError.Code = .disk, _ body: () throws(DiskError) -> Value
+    ) throws(BackupError) -> Value {
+        do throws(DiskError) { return try body() } catch {
+            throw [ENOENT, ESTALE].contains(error.code) ? BackupError(gone, error.description) : BackupError(error)
+        }
+    }
+}

@@ -1,0 +1,251 @@
+public import Backups
+internal import Glibc
+public import Platform
+
+/// Summarizes the segments of WAL archives for the ``BackupCatalog``. Every call blocks, and changes nothing.
+///
+/// ``list(_:of:)`` finds missing files from names alone and reads few time marks, so its cost grows with the number of
+/// snapshots, not with the size of the archive. ``verify(_:)`` reads one segment whole.
+public struct ArchiveInventory {
+    /// Reads the records of a segment. Returns its last readable entry, if it has one, and what stops the reading there.
+    public typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
+
+    /// Reads segments that exist only in pieces too.
+    public let disk: any Disk
+    private let source: any Disk
+    private let readSegment: SegmentReader
+    /// The last entries of the snapshots, by cluster id.
+    private let snapshotEntries: [String: [UInt64]]
+
+    /// - Parameter snapshots: Those whose times are looked up.
+    public init(disk: any Disk, snapshots: [SnapshotManifest], readSegment: @escaping SegmentReader) {
+        self.source = disk
+        self.disk = PiecedDisk(disk)
+        self.readSegment = readSegment
+        self.snapshotEntries = Dictionary(grouping: snapshots, by: \.labels.clusterID).mapValues {
+            $0.map(\.contents.raftIndex)
+        }
+    }
+
+    /// The segments of the archives below a root such as `/srv/backups/archive`.
+    /// - Parameter clusterIDs: The clusters whose archives are read; nil for all.
+    public func list(_ root: String, of clusterIDs: Set<String>?) throws(BackupError) -> [SegmentSummary] {
+        var segments: [SegmentSummary] = []
+        for location in try ArchiveRoot(root, disk: self.source).locations() {
+            guard clusterIDs?.contains(String(location.clusterID, radix: 16)) ?? true else { continue }
+            segments += try self.list("\(root)/\(location.name)", location)
+        }
+        return segments
+    }
+
+    /// Reads every record of a segment, and compares where it ends with where it should.
+    public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
+        // The marks are read first: while an archive grows, the entries that they name are durable before them.
+        let (marks, timesFailure) = try self.marks(of: segment)
+        let expected = max(segment.last, segment.damage?.lostThrough ?? 0, marks.last?.index ?? 0)
+        var (verified, reason) = (segment, segment.damage?.reason)
+        do throws(BackupError) {
+            let found = try self.readSegment(segment, self.disk)
+            verified.last = max(found.last ?? 0, segment.after)
+            reason = found.damage ?? reason
+        } catch {
+            guard error.code != .unavailable else { throw error }
+            verified.last = segment.after
+            reason = reason ?? "it cannot be read: \(error.message)"
+        }
+        if verified.last < expected {
+            let isBounded = segment.damage == nil || segment.damage?.lostThrough != nil
+            verified.damage = .init(
+                reason ?? "it ends at entry \(verified.last), but held entries up to \(expected)",
+                lostThrough: isBounded ? expected : nil)
+        } else if let reason, segment.damage == nil {
+            verified.damage = .init(reason, lostThrough: nil)
+        }
+        // Without a later segment, the last entries may only not be marked yet.
+        let isShort = marks.last?.index ?? segment.after < min(segment.last, verified.last)
+        verified.lacksTimes = verified.last > verified.after && (timesFailure != nil || isShort)
+        verified.isVerified = true
+        self.add(marks, to: &verified)
+        return verified
+    }
+
+    /// Verifies the segments that do not match their manifests, which takes one read of each manifest.
+    public func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
+        var suspects: [String: String] = [:]
+        for directory in Set(segments.map(\.directory)) {
+            do throws(BackupError) {
+                let damaged = try ArchiveDirectory(directory, disk: self.source).catalog().damaged
+                for (name, reason) in damaged { suspects["\(directory)/\(name)"] = reason }
+            } catch {
+                if error.code == .unavailable { throw error }
+            }
+        }
+        return try segments.map { segment throws(BackupError) in
+            suspects[segment.path] == nil ? segment : try self.verify(segment)
+        }
+    }
+
+    // MARK: Listing
+
+    private func list(_ directory: String, _ location: ArchiveLocation) throws(BackupError) -> [SegmentSummary] {
+        let names: Set<String>
+        do throws(DiskError) { names = Set(try self.disk.list(directory)) } catch {
+            guard error.code == ENOENT else { throw BackupError(error) }
+            return []
+        }
+        // Segments before the first are being removed by retention.
+        let first = try self.firstKept(in: directory, names)
+        let files = Set(names.compactMap { SegmentFile($0) }).filter { $0.name >= first }.sorted { $0.name < $1.name }
+        var segments: [SegmentSummary] = []
+        var unread: [Int] = []
+        var isRegular = true
+        for (place, file) in files.enumerated() {
+            let next = files.dropFirst(place + 1).first
+            var segment = SegmentSummary(
+                directory: directory, name: file.name, clusterID: String(location.clusterID, radix: 16), after: file.after,
+                last: max(file.after, next?.after ?? 0))
+            let hasSuccessor = next?.sequence == file.sequence &+ 1
+            let isPlain = hasSuccessor && names.contains(file.name) && names.contains(file.name + ArchiveDirectory.timesSuffix)
+            let hasSnapshot = self.snapshotEntries[segment.clusterID]?.contains { segment.after <= $0 && $0 <= segment.last }
+            // The last segment may have no marks yet, so those of the one before it are needed too.
+            if isPlain, hasSnapshot != true, place > 0, place + 2 < files.count {
+                unread.append(place)
+            } else {
+                try self.describe(&segment, names, end: next == nil ? nil : segment.last, hasSuccessor: hasSuccessor)
+                if segment.damage != nil || segment.lacksTimes { isRegular = false }
+            }
+            segments.append(segment)
+        }
+        // Recovery windows begin and end next to whatever is wrong.
+        for place in unread where !isRegular {
+            try self.describe(&segments[place], names, end: segments[place].last, hasSuccessor: true)
+        }
+        return segments
+    }
+
+    /// Reads a segment's time marks, and finds from them and from the names around it whether entries are missing.
+    /// - Parameter end: The entry before the first of the next segment that left a file; nil for the last.
+    private func describe(
+        _ segment: inout SegmentSummary, _ names: Set<String>, end: UInt64?, hasSuccessor: Bool
+    ) throws(BackupError) {
+        let (marks, timesFailure) = try self.marks(of: segment)
+        let marked = max(segment.after, marks.last?.index ?? 0)
+        let closed = hasSuccessor ? end : try self.manifest(of: segment, names)?.last.index
+        if !hasSuccessor { segment.last = max(marked, closed ?? 0) }
+        if !names.contains(segment.name) {
+            let known = end ?? (segment.last > segment.after ? segment.last : nil)
+            segment.damage = .init("it is missing", lostThrough: known)
+            segment.last = segment.after
+        } else if let end, !hasSuccessor {
+            segment.damage = .init("the segments that follow it are missing", lostThrough: end)
+        }
+        if names.contains(segment.name + ArchiveDirectory.piecesSuffix), let broken = try self.brokenPieces(of: segment) {
+            segment.last = min(segment.last, marked)
+            segment.damage = .init(broken.reason, lostThrough: end ?? broken.lostThrough)
+        }
+        segment.lacksTimes = timesFailure != nil || marked < segment.last
+        self.add(marks, to: &segment)
+    }
+
+    private func add(_ marks: [TimeMark], to segment: inout SegmentSummary) {
+        let (after, last) = (segment.after, segment.last)
+        let readable = marks.prefix { $0.index <= last }
+        segment.times = readable.map(\.time).min().flatMap { first in readable.map(\.time).max().map { first...$0 } }
+        segment.seenAt = [:]
+        for index in self.snapshotEntries[segment.clusterID] ?? [] where after < index && index <= last {
+            segment.seenAt[index] = readable.first { $0.index >= index }?.time
+        }
+    }
+
+    /// - Returns: No marks, and the reason, if they cannot be read.
+    private func marks(of segment: SegmentSummary) throws(BackupError) -> (marks: [TimeMark], failure: String?) {
+        do throws(BackupError) {
+            return (try ArchiveDirectory(segment.directory, disk: self.disk).times(of: segment.name), nil)
+        } catch {
+            guard error.code != .unavailable else { throw error }
+            return ([], error.message)
+        }
+    }
+
+    /// Nil if there is none that can be read.
+    private func manifest(of segment: SegmentSummary, _ names: Set<String>) throws(BackupError) -> ArchivedSegment? {
+        let name = ArchivedSegment.manifestName(of: segment.name)
+        guard names.contains(name), let bytes = try self.read("\(segment.directory)/\(name)") else { return nil }
+        return try? ArchivedSegment(decoding: bytes, of: name)
+    }
+
+    private func firstKept(in directory: String, _ names: Set<String>) throws(BackupError) -> String {
+        guard names.contains(ArchiveDirectory.startName),
+            let bytes = try self.read("\(directory)/\(ArchiveDirectory.startName)")
+        else { return "" }
+        return (try? ArchiveStart(decoding: bytes, of: directory))?.first ?? ""
+    }
+
+    /// Nil if the file cannot be read. Throws only if the store is unavailable.
+    private func read(_ path: String) throws(BackupError) -> [UInt8]? {
+        do throws(DiskError) {
+            let file = try self.source.open(path, .read)
+            defer { try? file.close() }
+            return try file.read(at: 0, count: Int(min(try file.size(), PieceChain.maximumPiece)))
+        } catch {
+            guard !error.isStoreAway else { throw BackupError(error) }
+            return nil
+        }
+    }
+
+    // MARK: Pieces
+
+    /// Finds out whether a segment that is read from its pieces ends before the last of them.
+    ///
+    /// Pieces are read up to the first that is missing or damaged. The last piece records where the segment and its marks end,
+    /// so the segment is whole exactly if that piece is sound and the files have those sizes.
+    private func brokenPieces(of segment: SegmentSummary) throws(BackupError) -> SegmentSummary.Damage? {
+        let folder = segment.path + ArchiveDirectory.piecesSuffix
+        let names: [String]
+        let sizes: (log: Int64, times: Int64)
+        do throws(DiskError) {
+            // The pieces are listed first, so that the sizes include all of them while the segment grows.
+            names = try self.source.list(folder).filter { UInt64($0) != nil }
+            sizes = (
+                try self.disk.stat(segment.path)?.size ?? 0,
+                try self.disk.stat(segment.path + ArchiveDirectory.timesSuffix)?.size ?? 0
+            )
+        } catch {
+            guard !error.isStoreAway else { throw BackupError(error) }
+            return error.code == ENOENT ? nil : .init("its pieces cannot be read: \(error)", lostThrough: nil)
+        }
+        guard let name = names.max() else { return nil }
+        guard let bytes = try self.read("\(folder)/\(name)"), let piece = try? ArchivePiece(decoding: bytes, of: name) else {
+            // Pieces that remain beside a closed segment are not read any more.
+            let isClosed = (try? self.source.stat(ArchivedSegment.manifestName(of: segment.path))) != nil
+            return isClosed ? nil : .init("its last piece, \(name), is damaged or cannot be read", lostThrough: nil)
+        }
+        let isWhole =
+            sizes.log >= piece.logStart + Int64(piece.log.count) && sizes.times >= piece.timesStart + Int64(piece.times.count)
+        guard !isWhole else { return nil }
+        let missing = names.enumerated().first { UInt64($0.element) != UInt64($0.offset) }?.offset
+        let what = missing.map { "piece \($0) is missing" } ?? "one of its pieces is damaged or cannot be read"
+        return .init("\(what), so the pieces after it cannot be used", lostThrough: TimeMarkText.lastIndex(in: piece.times))
+    }
+}
+
+/// The name of a segment, found in the name of the segment itself or of a file that belongs to it.
+private struct SegmentFile: Hashable {
+    let name: String
+    let sequence: UInt64
+    /// The entry before its first.
+    let after: UInt64
+
+    /// Format: etcd, `wal`: `%016x-%016x.wal`, with the sequence number and the index of the first entry. The first segment of
+    /// an archive is named after the entry before its first.
+    init?(_ file: String) {
+        let suffixes = ["", ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix, ArchiveDirectory.piecesSuffix]
+        let parts = file.prefix(33).split(separator: "-")
+        guard suffixes.contains(where: { file.dropFirst(33) == ".wal\($0)" }), parts.count == 2,
+            let sequence = UInt64(parts[0], radix: 16), let index = UInt64(parts[1], radix: 16)
+        else { return nil }
+        self.name = String(file.prefix(37))
+        self.sequence = sequence
+        self.after = sequence == 0 || index == 0 ? index : index - 1
+    }
+}

@@ -1,0 +1,137 @@
+public import Backups
+internal import YAML
+
+/// A part of a log segment that is still written, as a bucket keeps it, where nothing can be appended to a file.
+///
+/// Pieces are numbered from 0 on, without gaps. Each has what the segment and its time marks got since the one before, whose
+/// hash it names. So they make one chain, whoever writes them. The last one has the segment's manifest too: it closes the
+/// segment.
+public struct ArchivePiece: Sendable, Hashable {
+    /// What the folder of a segment's pieces has after the segment's name.
+    public static let folderSuffix = ".open"
+    /// The most bytes of log, time marks and manifest together that a writer puts into one.
+    public static let maximumBytes = 8 << 20
+
+    /// The segment's file, without a folder: `0000000000000000-0000000000000001.wal`.
+    public var segment: String
+    public var number: UInt64
+    /// Names one life of a controller.
+    public var writer: String
+    /// Hexadecimal SHA-256 of the whole piece before; empty for number 0.
+    public var previous: String
+    /// The place of the first byte of ``log`` in the segment.
+    public var logStart: Int64
+    public var log: [UInt8]
+    /// The place of the first byte of ``times`` in the segment's file of time marks.
+    public var timesStart: Int64
+    public var times: [UInt8]
+    /// Empty, or the segment's manifest: this piece closes it.
+    public var manifest: [UInt8]
+
+    public init(
+        segment: String, number: UInt64, writer: String, previous: String, logStart: Int64, log: [UInt8], timesStart: Int64,
+        times: [UInt8], manifest: [UInt8] = []
+    ) {
+        self.segment = segment
+        self.number = number
+        self.writer = writer
+        self.previous = previous
+        self.logStart = logStart
+        self.log = log
+        self.timesStart = timesStart
+        self.times = times
+        self.manifest = manifest
+    }
+
+    /// The name of a piece's file. Names sort as the numbers do.
+    /// - Parameter segment: With its folder, where the name is to have it.
+    public static func name(_ segment: String, _ number: UInt64) -> String {
+        let digits = String(number)
+        return "\(segment)\(Self.folderSuffix)/\(String(repeating: "0", count: max(0, 16 - digits.utf8.count)))\(digits)"
+    }
+}
+
+// MARK: The file
+
+extension ArchivePiece {
+    private static let apiVersion = "quorate.dev/v1alpha1"
+    private static let kind = "ArchivePiece"
+    /// The longest head that is read, in bytes.
+    private static let maximumHead = 1 << 16
+
+    /// The piece's file: a line of JSON that ends with its own checksum, then the bytes of the log, of the time marks and of
+    /// the manifest. The line has their sizes and their hash.
+    public func encoded() -> [UInt8] {
+        let body = self.log + self.times + self.manifest
+        let head: Mapping = [
+            "apiVersion": .string(Self.apiVersion),
+            "kind": .string(Self.kind),
+            "segment": .string(self.segment),
+            "number": .int(self.number),
+            "writer": .string(self.writer),
+            "previous": .string(self.previous),
+            "logStart": .int(self.logStart),
+            "logBytes": .int(self.log.count),
+            "timesStart": .int(self.timesStart),
+            "timesBytes": .int(self.times.count),
+            "manifestBytes": .int(self.manifest.count),
+            "sha256": .string(sha256(body)),
+        ]
+        return SealedLine.write(head) + body
+    }
+
+    /// - Parameter path: Where the bytes are from, for errors.
+    public init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
+        guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
+            throw BackupError(.damaged, "\(path): is not a piece of an archive: it begins with no line of JSON")
+        }
+        let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
+        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
+        guard version == Self.apiVersion, kind == Self.kind else {
+            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
+        }
+        let body = bytes[(end + 1)...]
+        var rest = body
+        func part(_ field: String) throws(BackupError) -> [UInt8] {
+            let count: Int = try reader.integer(field)
+            guard count >= 0, count <= rest.count else { throw reader.error(field) }
+            defer { rest = rest.dropFirst(count) }
+            return Array(rest.prefix(count))
+        }
+        func start(_ field: String) throws(BackupError) -> Int64 {
+            let start: Int64 = try reader.integer(field)
+            // No file has a place past that, and sums of such numbers are numbers.
+            guard (0...1 << 60).contains(start) else { throw reader.error(field) }
+            return start
+        }
+        self.init(
+            segment: try reader.text("segment"), number: try reader.integer("number"), writer: try reader.text("writer"),
+            previous: try reader.text("previous"), logStart: try start("logStart"), log: try part("logBytes"),
+            timesStart: try start("timesStart"), times: try part("timesBytes"), manifest: try part("manifestBytes"))
+        guard rest.isEmpty, try reader.text("sha256") == sha256(body) else {
+            throw BackupError(
+                .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")
+        }
+    }
+}
+
+/// As ``SealedText``, in one line.
+private enum SealedLine {
+    private static let opening = ",\"checksum\":\""
+    private static let closing = "\"}\n"
+
+    static func write(_ object: Mapping) -> [UInt8] {
+        // All but the brace that ends it.
+        let body = Node.mapping(object).json().dropLast()
+        return Array(body) + Array("\(self.opening)\(sha256(body))\(self.closing)".utf8)
+    }
+
+    static func read(_ line: ArraySlice<UInt8>, of path: String) throws(BackupError) -> Node {
+        let seal = self.opening.utf8.count + 64 + self.closing.utf8.count
+        let body = line.dropLast(seal)
+        guard line.suffix(seal).elementsEqual("\(self.opening)\(sha256(body))\(self.closing)".utf8) else {
+            throw BackupError(.damaged, "\(path): at byte \(body.count): the checksum that ends the line does not match it")
+        }
+        do { return try Node.read(json: Array(line)) } catch { throw BackupError(.damaged, "\(path): \(error)") }
+    }
+}

@@ -1,0 +1,103 @@
+public import Backups
+internal import Glibc
+public import Platform
+
+/// Which archive a directory is: `CLUSTERID-INDEX`, both hexadecimal.
+public struct ArchiveLocation: Hashable, Sendable {
+    public var clusterID: UInt64
+    /// The entry that the archive begins after.
+    public var base: UInt64
+
+    public init(clusterID: UInt64, base: UInt64) {
+        self.clusterID = clusterID
+        self.base = base
+    }
+
+    public init?(_ name: String) {
+        let parts = name.split(separator: "-", omittingEmptySubsequences: false)
+        guard parts.count == 2, let clusterID = UInt64(parts[0], radix: 16), let base = UInt64(parts[1], radix: 16) else {
+            return nil
+        }
+        self.init(clusterID: clusterID, base: base)
+        guard self.name == name else { return nil }
+    }
+
+    public var name: String {
+        let digits = String(self.base, radix: 16)
+        return "\(String(self.clusterID, radix: 16))-\(String(repeating: "0", count: 16 - digits.count))\(digits)"
+    }
+}
+
+/// The archives of a cluster's log in one store. Read by path through a disk; changed through the store's files. Every call
+/// blocks.
+public struct ArchiveRoot: Sendable {
+    /// `/srv/backups/archive`, or `s3://bucket/prefix/archive`.
+    public let path: String
+    private let files: any BackupFiles
+    /// The folder in the store's files; empty, or with a `/` at its end.
+    private let folder: String
+    private let disk: any Disk
+
+    /// A directory of this machine.
+    public init(_ path: String, disk: any Disk) {
+        self.path = path
+        self.files = DirectoryFiles(path: path, disk: disk)
+        self.folder = ""
+        self.disk = disk
+    }
+
+    /// The folder `archive` of a store.
+    /// - Parameter disk: Reads the store's files by their URIs: a ``BackupDisk``.
+    public init(of files: any BackupFiles, disk: any Disk) {
+        let folder = SnapshotDirectory.archiveName
+        let uri = "\(files.uri)/\(folder.dropLast())"
+        self.path = (try? SnapshotLocation.parse(uri))?.path ?? uri
+        self.files = files
+        self.folder = folder
+        self.disk = disk
+    }
+
+    /// The archives, sorted, without those that are being removed; none where there is no such directory.
+    public func locations() throws(BackupError) -> [ArchiveLocation] {
+        do throws(DiskError) {
+            return try self.names().compactMap { ArchiveLocation($0) }
+                .sorted { ($0.clusterID, $0.base) < ($1.clusterID, $1.base) }
+        } catch {
+            throw BackupError(wrapping: error)
+        }
+    }
+
+    /// Whatever is there under any name, such as a copy that somebody has made. Hidden files, and archives that are being
+    /// removed, are left out.
+    public func names() throws(DiskError) -> [String] {
+        let all: [String]
+        do throws(DiskError) { all = try self.disk.list(self.path) } catch {
+            if [ENOENT, ENOTDIR].contains(error.code) { return [] }
+            throw error
+        }
+        let marks = Set(all.filter { FileName($0).retired != nil })
+        var names: [String] = []
+        for name in all where !name.hasPrefix(".") {
+            let mark = FileName(name).removed
+            // A directory of that name holds the rest of another archive, which stood here before.
+            if marks.contains(mark), try self.disk.stat("\(self.path)/\(mark)")?.isDirectory == false { continue }
+            names.append(name)
+        }
+        return names
+    }
+
+    public func directory(_ location: ArchiveLocation) -> ArchiveDirectory {
+        ArchiveDirectory(
+            "\(self.path)/\(location.name)", disk: self.disk, files: self.files, folder: "\(self.folder)\(location.name)/")
+    }
+
+    /// Takes a whole archive out of sight at once, so that nobody ever sees a part of one. Its files go with ``sweep()``.
+    public func retire(_ location: ArchiveLocation) throws(BackupError) {
+        try self.files.retire("\(self.folder)\(location.name)/")
+    }
+
+    /// Removes the files of archives that were retired, now or before a crash.
+    public func sweep() throws(BackupError) {
+        for entry in try self.files.entries(self.folder) { try self.files.removeRetired(entry) }
+    }
+}

@@ -1,0 +1,117 @@
+public import Backups
+public import Platform
+internal import YAML
+
+/// Where an archive begins since older segments were removed. It is written before they go, to prove that nothing after it is
+/// missing.
+struct ArchiveStart: Sendable, Hashable {
+    /// The first segment that is kept. Those before it are about to be removed.
+    var first: String
+    /// The entry before its first.
+    var after: LogPosition
+    /// Hexadecimal SHA-256 of the manifest of the segment before. That segment was whole when it was removed.
+    var previous: String
+
+    private static let apiVersion = "quorate.dev/v1alpha1"
+    private static let kind = "ArchiveStart"
+
+    init(first: String, after: LogPosition, previous: String) {
+        self.first = first
+        self.after = after
+        self.previous = previous
+    }
+
+    func encoded() -> [UInt8] {
+        SealedText.write([
+            "apiVersion": .string(Self.apiVersion),
+            "kind": .string(Self.kind),
+            "first": .string(self.first),
+            "afterIndex": .int(self.after.index),
+            "afterTerm": .int(self.after.term),
+            "previous": .string(self.previous),
+        ])
+    }
+
+    init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
+        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
+        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
+        guard version == Self.apiVersion, kind == Self.kind else {
+            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
+        }
+        self.init(
+            first: try reader.text("first"),
+            after: LogPosition(index: try reader.integer("afterIndex"), term: try reader.integer("afterTerm")),
+            previous: try reader.text("previous"))
+    }
+}
+
+extension ArchiveDirectory {
+    /// Removes the closed segments that end at an entry or before it, and what an interrupted removal left. It removes the
+    /// oldest first, so that there is never a gap. The newest closed segment stays, since the archive continues from its end.
+    /// Where anything is damaged, all segments stay.
+    /// - Returns: Whether any was removed.
+    @discardableResult
+    public func prune(through index: UInt64) throws(BackupError) -> Bool {
+        // Whoever has changed it since then has seen something else: that one removes.
+        let start = try self.files.stat(self.folder + Self.startName)
+        let catalog = try self.catalog()
+        guard catalog.damaged.isEmpty else { return false }
+        var first = catalog.first
+        let count = try self.removable(catalog, through: index)
+        if count > 0 {
+            let kept = catalog.closed[count]
+            let bytes = ArchiveStart(first: kept.name, after: kept.after, previous: kept.previous).encoded()
+            do throws(BackupError) {
+                let condition = start.map { PutCondition.unchanged($0.tag) } ?? .absent
+                try self.files.put(self.folder + Self.startName, bytes, if: condition)
+            } catch {
+                guard error.code == .conflict else { throw error }
+                return false
+            }
+            first = kept.name
+        }
+        // A file that is being written has a `.` before its name.
+        let leftovers = catalog.names.filter { name in
+            (name.hasPrefix(".") ? String(name.dropFirst()) : name) < first && name != Self.startName
+        }
+        for name in leftovers {
+            let file = self.folder + name
+            try self.files.remove(name.hasSuffix(Self.piecesSuffix) ? try self.files.list("\(file)/").map(\.name) : [file])
+        }
+        return !leftovers.isEmpty
+    }
+
+    /// How many of the closed segments may go: none whose pieces are to stay for now. A request to write one that is late
+    /// would find its number free, and its writer would take the entries in it for archived.
+    private func removable(_ catalog: Catalog, through index: UInt64) throws(BackupError) -> Int {
+        let old = catalog.closed.dropLast().prefix { $0.last.index <= index }
+        let pieced = Set(catalog.names.filter { $0.hasSuffix(Self.piecesSuffix) }.map { $0.dropLast(Self.piecesSuffix.count) })
+        guard old.contains(where: { pieced.contains($0.name[...]) }) else { return old.count }
+        let files = try self.files.list(self.folder)
+        // By the store's clock.
+        let newest = files.map(\.modified).max() ?? Timestamp(seconds: 0)
+        let settled = Set(files.filter { newest - $0.modified > .seconds(3600) }.map(\.name))
+        return old.prefix { segment in
+            !pieced.contains(segment.name[...]) || settled.contains(self.folder + segment.name + Self.manifestSuffix)
+        }.count
+    }
+
+    /// The first mark that proves an entry; nil while there is none.
+    public func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
+        let catalog = try self.catalog()
+        let names = catalog.closed.filter { $0.last.index >= index }.map(\.name) + catalog.open
+        for name in names {
+            if let mark = try self.times(of: name).first(where: { $0.index >= index }) { return mark }
+        }
+        return nil
+    }
+
+    /// The time of the newest mark or, without open segments, when the newest one was closed; nil for an empty archive.
+    public func lastMark() throws(BackupError) -> Timestamp? {
+        let catalog = try self.catalog()
+        for name in catalog.open.reversed() {
+            if let mark = try self.times(of: name).last { return mark.time }
+        }
+        return catalog.closed.last?.closedAt
+    }
+}

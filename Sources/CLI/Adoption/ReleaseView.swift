@@ -1,0 +1,62 @@
+package import Platform
+internal import Rendering
+package import Resources
+
+/// What ends with the care for a cluster, and what is to be done instead.
+package enum ReleaseView {
+    /// Why a cluster cannot be released as it is; nil where it can be.
+    package static func refusal(_ cluster: EtcdCluster) -> String? {
+        let name = cluster.metadata.name
+        if cluster.spec.runtime.kubernetes != nil {
+            return
+                "\(name) runs in pods, which nothing starts without a controller: restore a snapshot elsewhere instead"
+        }
+        if cluster.metadata.deletionTimestamp != nil { return "\(name) is being deleted" }
+        if cluster.condition("Adopting")?.status == .true {
+            return "\(name) is still being adopted: wait until its old members are gone, or delete it to turn back"
+        }
+        let down = cluster.status.members.filter { $0.state != .ready || $0.pid == nil }.map(\.name)
+        guard !cluster.status.members.isEmpty, down.isEmpty else {
+            let who =
+                down.isEmpty
+                ? "it has no members" : "\(down.joined(separator: ", ")) \(down.count == 1 ? "is" : "are") not ready"
+            return "\(name) is not whole: \(who). Whoever looks after it next should get a healthy cluster."
+        }
+        return nil
+    }
+
+    /// - Parameter far: The members that do not run on this machine.
+    package static func proposal(_ cluster: EtcdCluster, far: Set<String>, now: Timestamp) -> [String] {
+        var table = TextTable(header: ["MEMBER", "MACHINE", "PID", "CLIENT URL", "DATA"])
+        table.rows = cluster.status.members.map { member in
+            let machine = !far.contains(member.name) ? "this one" : member.host.isEmpty ? "the controller's" : member.host
+            return [
+                .init(member.name), .init(machine), .init(member.pid.map { String($0) } ?? "-"), .init(member.endpoint),
+                .init(member.dataDirectory),
+            ]
+        }
+        var lines = ["Releasing \(cluster.metadata.name) leaves these members running, with their data:", ""]
+        lines += table.lines(indent: 2) + ["", "From then on nobody but you"]
+        lines.append("  - starts members that end: that is for the systemd units that this command writes")
+        if cluster.spec.backup != nil { lines.append("  - takes snapshots and archives the log; those that are there stay") }
+        if cluster.spec.maintenance.compaction != nil || cluster.spec.maintenance.defragmentation != nil {
+            lines.append("  - compacts and defragments: etcd has --auto-compaction-retention, and etcdctl defrag")
+        }
+        if let ends = cluster.status.tls?.certificateExpiry {
+            lines.append(
+                "  - renews certificates: the first expires at \(ends), in \(Human.age(ends - now)). For more time raise")
+            lines.append(
+                "    spec.tls.certificateLifetime, and then:  quorate certificates rotate \(cluster.metadata.name)")
+        }
+        if cluster.status.members.contains(where: { !$0.host.isEmpty }) {
+            lines.append("An agent keeps restarting members that exit: stop it before systemd takes them over.")
+        }
+        return lines
+    }
+
+    package static func installation(_ units: [(unit: MemberUnit, pid: Int32)], from directory: String) -> [String] {
+        var lines = ["Written to \(directory). As root, one member after the other, each once the one before is healthy:"]
+        for (unit, pid) in units { lines += [""] + unit.installation(from: directory, pid: pid).map { "  \($0)" } }
+        return lines + ["", "The last line of each restarts the member under systemd. It can wait for the next boot."]
+    }
+}

@@ -1,0 +1,64 @@
+internal import ArgumentParser
+internal import Domain
+
+/// What a person has typed before a command, and types again for those that this program prints.
+struct Caller: Sendable, Hashable {
+    /// Whether kubectl has started this program, as `kubectl quorate`.
+    static let isPlugin = Self.isPlugin(CommandLine.arguments.first ?? "")
+
+    static let plain = Caller(words: ["quorate"])
+
+    private let start: String
+
+    /// - Parameter words: The program, and options that each command takes.
+    init(words: [String]) {
+        self.start = words.map(BringBack.quoted).joined(separator: " ")
+    }
+
+    static func isPlugin(_ program: String) -> Bool { program.split(separator: "/").last == "kubectl-quorate" }
+
+    private static let commands: Set<String> = {
+        let names = ["Clusters", "Operations", "Machines"]
+        let groups = Quorate.configuration.groupedSubcommands.filter { names.contains($0.name) }
+        return Set(groups.flatMap(\.subcommands).map { $0._commandName }).subtracting([AgentCommand._commandName])
+    }()
+
+    /// The text, with each `quorate get ec` in it as this person has to type it.
+    func adapt(_ text: String) -> String {
+        guard self != .plain else { return text }
+        var (adapted, rest) = ("", text[...])
+        while let found = rest.firstRange(of: "quorate ") {
+            adapted += rest[..<found.lowerBound]
+            let isProgram = adapted.last.map { $0.isWhitespace || "`'\"(".contains($0) } ?? true
+            let command = rest[found.upperBound...].prefix { $0.isLetter }
+            adapted += isProgram && Self.commands.contains(String(command)) ? "\(self.start) " : "quorate "
+            rest = rest[found.upperBound...]
+        }
+        return adapted + rest
+    }
+
+    func adapt(_ error: any Error) -> any Error {
+        switch error {
+        case let error as CommandError:
+            error.isPreview
+                ? CommandError.preview(self.adapt(error.message)) : CommandError(error.status, self.adapt(error.message))
+        case let error as RefusedRequest:
+            RefusedRequest(code: error.code, reason: error.reason, message: self.adapt(error.message))
+        default: error
+        }
+    }
+}
+
+extension ServerOptions {
+    /// Whether an operator in Kubernetes is asked.
+    var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
+
+    func caller(isPlugin: Bool = Caller.isPlugin) -> Caller {
+        guard self.kubernetes || isPlugin else { return .plain }
+        var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
+        words += self.kubeconfig.words
+        if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
+        if let namespace { words += ["-n", namespace] }
+        return Caller(words: words)
+    }
+}

@@ -1,0 +1,71 @@
+internal import Certificates
+internal import Domain
+internal import EtcdAPI
+internal import NIOSSL
+internal import Platform
+
+/// Who a client is, and which servers it believes, by PEM files: of commands to a controller (`--cacert`, `--cert`, `--key`),
+/// and of a controller to its store (`--store-cacert` and so on). Files that have changed are used for new connections.
+final class ClientIdentity: Sendable {
+    private struct Loaded: Sendable {
+        var credentials: ClientCredentials
+        var configuration: TLSConfiguration
+    }
+
+    private let loaded: Reloading<Loaded>
+
+    /// - Parameter log: Told which changed files cannot be used.
+    /// - Throws: `CommandError` which names the file that cannot be used.
+    init(_ files: TLSFiles, disk: any Disk = RealDisk(), log: @escaping @Sendable (String) -> Void) throws(CommandError) {
+        do {
+            self.loaded = try Reloading(files, disk, onFailure: { log("\($0); the previous certificates stay in use") }) {
+                () throws(CertificateError) in
+                let texts = try files.texts(on: disk)
+                let credentials = ClientCredentials(
+                    certificate: texts.certificate, key: texts.key, authorities: texts.authorities)
+                return Loaded(
+                    credentials: credentials,
+                    configuration: try .client(
+                        certificate: texts.certificate, key: texts.key, authorities: texts.authorities))
+            }
+        } catch {
+            throw CommandError(.usage, "\(error)")
+        }
+    }
+
+    /// For gRPC.
+    var credentials: ClientCredentials { self.loaded.current.credentials }
+    /// For HTTP.
+    var configuration: TLSConfiguration { self.loaded.current.configuration }
+}
+
+extension TLSFiles {
+    /// What the flags of a client name; nil where they name nothing.
+    ///
+    /// - Parameters:
+    ///   - key: Where there is none, the key is in the certificate's file.
+    ///   - prefix: What the flags' names begin with: `--store-`.
+    static func ofClient(
+        cacert: String?, cert: String?, key: String?, prefix: String = "--"
+    ) throws(CommandError) -> TLSFiles? {
+        guard cacert != nil || cert != nil || key != nil else { return nil }
+        guard cert != nil || key == nil else {
+            throw CommandError(.usage, "\(prefix)key needs \(prefix)cert: the certificate that the key belongs to")
+        }
+        return TLSFiles(certificate: cert, key: key ?? cert, authorities: cacert)
+    }
+}
+
+/// Why a controller and a command did not agree on TLS, and which flag helps; nil where an error is about something else.
+func refusalOfTLS(_ error: any Error) -> String? {
+    if let error = error as? NIOSSLExtraError, error == .failedToValidateHostname {
+        return "has a certificate for other hosts: give --server one of their names"
+    }
+    let text = "\(error)"
+    if text.contains("CERTIFICATE_VERIFY_FAILED") {
+        return "is not trusted: its certificate has expired, or --cacert does not name its authority"
+    }
+    guard let reason = HandshakeFailure.reason(error) else { return nil }
+    let remedy = reason.contains("does not speak TLS") ? "write http://HOST:PORT" : "--cert and --key name the files"
+    return "cannot be connected to: \(reason); \(remedy)"
+}

@@ -1,0 +1,188 @@
+internal import AsyncHTTPClient
+internal import Domain
+internal import Glibc
+internal import HTTPClients
+internal import KubernetesOperator
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOPosix
+internal import Platform
+internal import Rendering
+internal import Resources
+
+/// Speaks with a controller over HTTP. Paths and answers are shaped as Kubernetes shapes its own.
+struct ControllerClient: Sendable {
+    let address: ServerAddress
+    /// Where it looks for objects; nil for all namespaces, which can only be listed.
+    var namespace: String? = "default"
+    private let identity: ClientIdentity?
+    /// By way of an API server; nil for a controller that is asked itself.
+    private let passage: OperatorPassage?
+    private let http: HTTPClient
+
+    /// No answer of a controller is larger than this.
+    static let maximumAnswer = 64 << 20
+
+    /// Runs `body` with a client of a controller, and closes its connections.
+    static func with<Result: Sendable>(
+        _ address: ServerAddress, _ body: (ControllerClient) async throws -> Result
+    ) async throws -> Result {
+        let identity = try address.files.map { files throws(CommandError) in
+            try ClientIdentity(files) { Terminal.write("warning: \($0)\n", to: STDERR_FILENO) }
+        }
+        var passage: OperatorPassage?
+        if let place = address.place { passage = try await .open(place) }
+        var own: HTTPClient?
+        if passage == nil {
+            own = HTTPClient.make(connectTimeout: .seconds(5), retriesConnection: false) {
+                // Each watch holds one, and a dashboard has several watches for each of its visitors.
+                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
+            }
+        }
+        guard let http = own ?? passage?.http else { preconditionFailure("there is a passage, or a client of our own") }
+        do {
+            let result = try await body(
+                ControllerClient(
+                    address: passage.map { address.reached(at: $0.base) } ?? address,
+                    namespace: address.namespace ?? passage?.namespace ?? "default", identity: identity,
+                    passage: passage, http: http))
+            try await own?.shutdown()
+            return result
+        } catch {
+            try? await own?.shutdown()
+            throw error
+        }
+    }
+
+    /// `/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters`, followed by a name and a subresource.
+    static func path(
+        _ plural: String, _ name: String? = nil, _ subresource: String? = nil, namespace: String? = "default"
+    ) -> String {
+        let place = namespace.map { "namespaces/\(PercentEncoding.component($0))" }
+        let rest = [name.map(PercentEncoding.component), subresource]
+        return (["/apis", apiVersion, place, plural] + rest).compactMap(\.self).joined(separator: "/")
+    }
+
+    func path(_ plural: String, _ name: String? = nil, _ subresource: String? = nil) -> String {
+        // Machines belong to no namespace of a kubeconfig.
+        let isApart = plural == EtcdHost.plural && self.passage != nil && self.namespace != nil
+        return Self.path(plural, name, subresource, namespace: isApart ? "default" : self.namespace)
+    }
+
+    /// One request and its whole answer.
+    /// - Throws: `RefusedRequest` when the controller answers with an error, `CommandError` when it does not answer.
+    func send(
+        _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, type: String = "application/json"
+    ) async throws -> [UInt8] {
+        try await self.exchange(method, path, body: body, type: type, timeout: .seconds(60)) { response in
+            let answer = try await response.body.collect(upTo: Self.maximumAnswer)
+            return Array(answer.readableBytesView)
+        }
+    }
+
+    /// A stream of JSON lines, until the controller ends it or `receive` returns false.
+    func watch(_ path: String, receive: ([UInt8]) async throws -> Bool) async throws {
+        try await self.follow(.GET, path, receive: receive)
+    }
+
+    /// The same for a request that asks for more than to look.
+    func follow(
+        _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, receive: ([UInt8]) async throws -> Bool
+    ) async throws {
+        // It lives as long as someone looks.
+        try await self.exchange(method, path, body: body, type: "application/json", timeout: .hours(24 * 365)) { response in
+            var lines = LineSplitter(limit: Self.maximumAnswer)
+            do {
+                for try await part in response.body {
+                    for line in try lines.push(part.readableBytesView) {
+                        guard try await receive(line) else { return }
+                    }
+                }
+            } catch let error
+                where self.passage != nil && method == .GET && (error is HTTPClientError || error is IOError)
+            {
+                // On the way through Kubernetes connections are cut that are silent for minutes. Whoever follows lists again.
+            }
+        }
+    }
+
+    func exchange<Result>(
+        _ method: HTTPMethod, _ path: String, body: [UInt8]?, type: String, timeout: TimeAmount,
+        _ read: (HTTPClientResponse) async throws -> Result
+    ) async throws -> Result {
+        var request = HTTPClientRequest(url: self.address.url(path))
+        request.method = method
+        request.tlsConfiguration = self.identity?.configuration
+        try self.passage?.prepare(&request)
+        request.headers.add(name: "Accept", value: "application/json")
+        if let body {
+            request.headers.add(name: "Content-Type", value: type)
+            request.body = .bytes(body)
+        }
+        let response: HTTPClientResponse
+        do {
+            response = try await self.execute(request, timeout)
+        } catch let error where error is CancellationError || error is CommandError {
+            throw error
+        } catch {
+            throw self.unreachable(error)
+        }
+        guard (200..<300).contains(response.status.code) else {
+            let answer = try? await response.body.collect(upTo: Self.maximumAnswer)
+            throw RefusedRequest(code: Int(response.status.code), answer: answer.map { Array($0.readableBytesView) } ?? [])
+        }
+        do {
+            return try await read(response)
+        } catch let error as HTTPClientError {
+            throw self.unreachable(error)
+        } catch let error as IOError {
+            throw self.unreachable(error)
+        }
+    }
+
+    /// An API server that does not accept the credentials has done nothing yet: they are read anew, once.
+    private func execute(_ request: HTTPClientRequest, _ timeout: TimeAmount) async throws -> HTTPClientResponse {
+        let response = try await self.http.execute(request, timeout: timeout)
+        guard let passage, response.status == .unauthorized else { return response }
+        var request = request
+        try passage.renew(&request)
+        return try await self.http.execute(request, timeout: timeout)
+    }
+
+    private func unreachable(_ error: any Error) -> CommandError {
+        if let passage { return passage.unreachable(error) }
+        if let refusal = refusalOfTLS(error) {
+            return CommandError(.failed, "the controller at \(self.address) \(refusal)")
+        }
+        return CommandError(
+            .failed,
+            """
+            cannot reach the controller at \(self.address): \(self.reason(error))
+              Is one running? Start it:        quorate run SPEC… --data-dir DIR
+              Does it listen somewhere else?   --server ADDRESS, or QUORATE_SERVER=ADDRESS in the environment
+            """)
+    }
+
+    private func reason(_ error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.first.map { self.reason($0.error) } ?? "no address of \(error.host) answers"
+        case let error as IOError where [ECONNRESET, EPIPE].contains(error.errnoCode): self.closed
+        case let error as IOError where error.errnoCode == EAGAIN:
+            "too many clients are waiting there; try again in some seconds"
+        case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
+        case let error as HTTPClientError where error == .connectTimeout: "nothing answered within 5 seconds"
+        case let error as HTTPClientError where error == .remoteConnectionClosed: self.closed
+        default: "\(error)"
+        }
+    }
+
+    /// Without an answer nobody knows why. What can be the cause is said, and TLS only where there may be any.
+    private var closed: String {
+        let causes = "it is ending, or has too many connections; try again in some seconds"
+        guard self.address.base.hasPrefix("http://") else { return "it closed the connection without an answer: \(causes)" }
+        return """
+            it closed the connection without an answer: \(causes). If the controller uses TLS, ask it at https://HOST:PORT
+            """
+    }
+}

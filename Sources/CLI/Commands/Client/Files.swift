@@ -1,0 +1,88 @@
+internal import Backups
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Resources
+
+/// Files that a person names on the command line.
+enum Files {
+    /// A file stands for itself, a directory for the specs in it, by name: the same that `quorate run` reads there.
+    static func expand(_ path: String) throws(CommandError) -> [String] {
+        guard path != "-", let directory = unsafe opendir(path) else { return [path] }
+        defer { unsafe closedir(directory) }
+        var names: [String] = []
+        while let entry = unsafe readdir(directory) {
+            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
+                unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
+            }
+            if Manifest.isSpecFile(name) { names.append(name) }
+        }
+        guard !names.isEmpty else { throw CommandError(.usage, "\(path): no .yaml, .yml or .json file in this directory") }
+        return names.sorted().map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
+    }
+
+    /// The path that a `file://` URI names, as the controller and the commands print it; of an `s3://` URI itself, which
+    /// ``backupDisk()`` reads. Any other text stays.
+    static func local(_ text: String) throws(CommandError) -> String {
+        do throws(BackupError) {
+            if SnapshotLocation.isInBucket(text) { return try SnapshotLocation.inBucket(text) }
+            return text.lowercased().hasPrefix("file://") ? try SnapshotLocation.parse(text).path : text
+        } catch {
+            throw CommandError(.usage, error.message)
+        }
+    }
+}
+
+/// What stands in the files named on the command line. A file with an error gives none of its objects; the others do. An object
+/// that stands in two files is an error, and neither gives it.
+struct ManifestFiles {
+    var objects: [any NamedObject] = []
+    var documents: [ManifestDocument] = []
+    /// Each with file, line and column.
+    var errors: [String] = []
+    var warnings: [String] = []
+    /// How many files were read.
+    var count = 0
+
+    /// - Parameter knowsZone: Whether there is a time zone of that name; nil when it is not to be looked at.
+    static func read(_ paths: [String], knowsZone: ((String) -> Bool)? = nil) -> ManifestFiles {
+        var read = ManifestFiles()
+        var seen: Set<String> = []
+        for path in paths {
+            do throws(CommandError) {
+                for file in try Files.expand(path) where seen.insert(file == "-" ? file : absolutePath(file)).inserted {
+                    read.count += 1
+                    let name = file == "-" ? "<stdin>" : file
+                    try Codec.manifest(InputFile.read(file), file: name, knowsZone: knowsZone, into: &read)
+                }
+            } catch {
+                read.errors.append(error.message)
+            }
+        }
+        let collisions = Manifest.collisions(read.documents)
+        read.errors += collisions.map(\.error.description)
+        let refused = Set(collisions.map(\.identity))
+        read.objects.removeAll { refused.contains($0.identity) }
+        return read
+    }
+}
+
+extension ManifestFiles {
+    /// The objects, with this namespace where their file names none.
+    func objects(in namespace: String?) -> [any NamedObject] {
+        guard let namespace else { return self.objects }
+        let placed = Set(self.documents.filter { $0.lines["metadata.namespace"] != nil }.map(\.identity))
+        return self.objects.map { object in
+            guard !placed.contains(object.identity) else { return object }
+            var object = object
+            object.metadata.namespace = namespace
+            return object
+        }
+    }
+}
+
+extension NamedObject {
+    fileprivate var identity: ResourceIdentity {
+        ResourceIdentity(kind: Self.kind, namespace: self.metadata.namespace, name: self.metadata.name)
+    }
+}

@@ -1,0 +1,95 @@
+internal import ArgumentParser
+internal import Certificates
+internal import Domain
+internal import KubernetesOperator
+internal import Platform
+internal import Rendering
+internal import YAML
+
+/// How the controller is found, and in which namespace a command looks.
+struct ServerOptions: ParsableArguments {
+    @Option(
+        name: [.short, .long],
+        help: ArgumentHelp(
+            "The namespace to look in; by default the kubeconfig's with --kubernetes, else \"default\".", valueName: "name"),
+        completion: .names(.namespaces))
+    var namespace: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The controller's address: what `run --listen` was given, or a URL.",
+            discussion: "The default is QUORATE_SERVER, or else the socket that `quorate run` listens on by default.",
+            valueName: "address"))
+    var server: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The authority of an https controller's certificate, or QUORATE_CACERT; by default those of the system.",
+            valueName: "file"), completion: .file())
+    var cacert: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The certificate to show to an https controller, or QUORATE_CERT.", valueName: "file"),
+        completion: .file())
+    var cert: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Its key, or QUORATE_KEY; by default in the certificate's file.", valueName: "file"),
+        completion: .file())
+    var key: String?
+
+    @Flag(name: .long, help: "Ask the operator in Kubernetes, as the user of your kubeconfig.")
+    var kubernetes = false
+
+    @OptionGroup var kubeconfig: KubeconfigOptions
+
+    @Option(name: .long, help: ArgumentHelp("With --kubernetes: the namespace that the operator runs in.", valueName: "name"))
+    var operatorNamespace: String?
+
+    func validate() throws {
+        for namespace in [self.namespace, self.operatorNamespace].compactMap(\.self) {
+            guard !namespace.isEmpty, !namespace.contains("/") else {
+                throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
+            }
+        }
+        guard !self.kubernetes || self.server == nil else {
+            throw ValidationError("--kubernetes finds the operator itself: leave out --server, or --kubernetes.")
+        }
+        let isForKubernetes = !self.kubeconfig.words.isEmpty || self.operatorNamespace != nil
+        guard self.kubernetes || Caller.isPlugin || !isForKubernetes else {
+            throw ValidationError("--kubeconfig, --context and --operator-namespace are for --kubernetes: add it.")
+        }
+    }
+
+    /// - Parameter isPlugin: Whether kubectl has started this program: then the operator is meant, unless `--server` is given.
+    func address(isPlugin: Bool = Caller.isPlugin) throws(CommandError) -> ServerAddress {
+        if self.kubernetes || isPlugin && self.server == nil {
+            let place = OperatorPlace(
+                kubeconfig: self.kubeconfig.choice, namespace: self.operatorNamespace ?? OperatorPlace.standardNamespace)
+            return ServerAddress(place, namespace: self.namespace)
+        }
+        func value(_ given: String?, _ variable: String) -> String? {
+            given ?? ProcessEnvironment.variable(variable).flatMap { $0.isEmpty ? nil : $0 }
+        }
+        let files = try TLSFiles.ofClient(
+            cacert: value(self.cacert, "QUORATE_CACERT"), cert: value(self.cert, "QUORATE_CERT"),
+            key: value(self.key, "QUORATE_KEY"))
+        var address = try ServerAddress(value(self.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
+        address.namespace = self.namespace
+        return address
+    }
+
+    /// What leads to the same controller from another command line. The way to an operator is ``Caller``'s.
+    var words: [String] {
+        guard self.caller() == .plain else { return [] }
+        let options = [
+            ("--namespace", self.namespace), ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
+            ("--key", self.key),
+        ]
+        return options.flatMap { name, value in value.map { [name, $0] } ?? [] }
+    }
+}

@@ -1,0 +1,104 @@
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Resources
+internal import UnixSignals
+
+/// An order that a command waits for, and takes back where the person at it presses Ctrl-C before it has begun.
+protocol WithdrawableOrder: NamedObject, Order {
+    /// Nothing was done for it yet but reading.
+    var awaitsBeginning: Bool { get }
+    /// Whether it succeeded or failed.
+    var isOver: Bool { get }
+    mutating func withdraw(_ message: String, at time: Timestamp)
+}
+
+extension EtcdSnapshot: WithdrawableOrder {
+    var awaitsBeginning: Bool { self.status.phase == .pending }
+    var isOver: Bool { self.status.phase == .succeeded || self.status.phase == .failed }
+
+    mutating func withdraw(_ message: String, at time: Timestamp) {
+        self.status.phase = .failed
+        self.status.completedAt = time
+        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.message = message
+    }
+}
+
+extension EtcdRestore: WithdrawableOrder {
+    var awaitsBeginning: Bool { [.pending, .awaitingApproval, .verifying].contains(self.status.phase) }
+
+    mutating func withdraw(_ message: String, at time: Timestamp) {
+        self.status.phase = .failed
+        self.status.completedAt = time
+        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.message = message
+    }
+}
+
+/// What Ctrl-C means to a command that waits for an order.
+enum Withdrawal {
+    /// Runs `body`. On Ctrl-C or SIGTERM cancels it and waits for its end, since it has an order to take back; a second one
+    /// ends the command at once.
+    static func onSignal(_ body: @escaping @Sendable () async throws -> Void) async throws {
+        let work = Task { try await body() }
+        let signals = Task {
+            for await _ in await UnixSignalsSequence(trapping: .sigint, .sigterm) {
+                if work.isCancelled { exit(CommandStatus.failed.rawValue) }
+                work.cancel()
+            }
+        }
+        defer { signals.cancel() }
+        try await work.value
+    }
+
+    /// Runs a request to its end even where the command is broken off meanwhile: nobody would know else whether the order was
+    /// given.
+    static func unbroken<Result: Sendable>(_ request: @escaping @Sendable () async throws -> Result) async throws -> Result {
+        try await Task { try await request() }.value
+    }
+
+    /// Follows an order until it is over. Where that is broken off, takes the order back if it has not begun.
+    /// - Parameters:
+    ///   - isOwn: Whether this command gave the order. Another's is left alone.
+    ///   - follow: Waits for the end.
+    /// - Throws: What `follow` throws; where it was broken off, what became of the order.
+    static func guarding<Object: WithdrawableOrder, Result>(
+        _ order: Object, isOwn: Bool = true, in context: Context, _ follow: () async throws -> Result
+    ) async throws -> Result {
+        do {
+            return try await follow()
+        } catch  where error is CancellationError || Task.isCancelled {
+            guard isOwn else { throw CommandError(.failed, "\(order.reference) goes on: this command only followed it") }
+            // A task that was cancelled can ask nothing more: another one does.
+            throw await Task { await self.withdraw(order, in: context) }.value
+        }
+    }
+
+    /// Takes an order back unless it has begun, and says which it was.
+    static func withdraw<Object: WithdrawableOrder>(_ order: Object, in context: Context) async -> CommandError {
+        let name = order.reference
+        do {
+            while true {
+                var seen = try await context.client.get(Object.self, order.metadata.name)
+                if seen.isOver { return CommandError(.failed, "it was too late to withdraw \(name): it is over") }
+                guard seen.awaitsBeginning else {
+                    return CommandError(
+                        .failed,
+                        "\(name) has begun, and goes on. Follow it with:  quorate get \(Object.shortName) "
+                            + "\(order.metadata.name) --watch")
+                }
+                seen.withdraw("Withdrawn before it had begun: nothing was done.", at: context.now)
+                do {
+                    // The controller begins nothing whose object changed since it read it.
+                    _ = try await context.client.replaceStatus(seen)
+                    return CommandError(.failed, "\(name) was withdrawn before it had begun: nothing was done")
+                } catch let error as RefusedRequest where error.code == 409 {}
+            }
+        } catch {
+            let end = order.end.map { ", or expires at \($0)" } ?? ""
+            return CommandError(
+                .failed, "\(name) could not be withdrawn: it goes on if it has begun\(end). The controller said: \(error)")
+        }
+    }
+}

@@ -1,0 +1,137 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Resources
+
+struct Apply: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Create or change objects from specs.",
+        discussion: """
+            Checks every file first. A file with an error is skipped as a whole; the others are applied.
+
+            Where an object of the same name is still being deleted, the command waits until it is gone, and then makes the \
+            new one.
+
+            Examples:
+              quorate apply -f orders.yaml
+              quorate apply -f specs/ -f extra.yaml
+            """)
+
+    @Option(
+        name: [.customShort("f"), .customLong("file")],
+        help: ArgumentHelp("A file or a directory of specs; - is standard input.", valueName: "file"), completion: .file())
+    var files: [String]
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("How long to wait for an older object to be gone; 0 not at all.", valueName: "seconds"))
+    var timeout = 600
+
+    @OptionGroup var server: ServerOptions
+
+    /// How often a change is tried, if others change the object at the same time.
+    private static let attempts = 5
+
+    func run(in context: Context) async throws {
+        let read = ManifestFiles.read(self.files)
+        context.note((read.errors + read.warnings.map { "warning: \($0)" }).map { "\($0)\n" }.joined())
+        var worst: CommandStatus = read.errors.isEmpty ? .done : .usage
+        // An order is refused while its cluster does not exist, wherever the two stand.
+        let objects = read.objects(in: context.client.namespace)
+        for object in objects.filter({ $0 is EtcdCluster }) + objects.filter({ !($0 is EtcdCluster) }) {
+            var context = context
+            context.client.namespace = object.metadata.namespace
+            do {
+                let outcome = try await self.apply(object, in: context)
+                context.print("\(object.reference) \(outcome.rawValue)")
+            } catch let error as RefusedRequest {
+                context.note("error: \(object.reference): \(error.message)\n")
+                if worst != .usage { worst = error.commandError.status }
+            } catch let error as StillThere {
+                context.note("error: \(object.reference) \(error.message)\n")
+                if worst != .usage { worst = .failed }
+            }
+        }
+        if worst != .done { throw CommandError.quietly(worst) }
+    }
+
+    /// Why an object was not applied while an older one is being deleted.
+    private struct StillThere: Error {
+        var message: String
+    }
+
+    enum Outcome: String {
+        case created, configured, unchanged
+    }
+
+    /// Creates the object, or puts its spec, labels and annotations in the place of those of the one that is there.
+    private func apply<Object: NamedObject>(_ object: Object, in context: Context) async throws -> Outcome {
+        let client = context.client
+        var attempt = 1
+        while true {
+            do {
+                let old = try await client.get(Object.self, object.metadata.name)
+                guard old.metadata.deletionTimestamp == nil else {
+                    try await self.changeDeletion(of: old, by: object, in: context)
+                    try await self.awaitEnd(of: old, in: context)
+                    continue
+                }
+                var new = object
+                new.metadata.resourceVersion = old.metadata.resourceVersion
+                let stored = try await client.replace(new)
+                return stored.metadata.resourceVersion == old.metadata.resourceVersion ? .unchanged : .configured
+            } catch let error as RefusedRequest where error.code == 409 && attempt < Self.attempts {
+                attempt += 1
+            } catch let error as RefusedRequest where error.code == 404 {
+                do {
+                    _ = try await client.create(object)
+                    return .created
+                } catch let error as RefusedRequest where error.code == 409 && attempt < Self.attempts {
+                    // Someone else created it in between.
+                    attempt += 1
+                }
+            }
+        }
+    }
+
+    // MARK: What is being deleted
+
+    /// Waits until an object is gone. What has its name then is another one.
+    private func awaitEnd<Object: NamedObject>(of old: Object, in context: Context) async throws {
+        let deadline = context.clock.uptime() + .seconds(self.timeout)
+        var (seen, said) = (old, "")
+        while true {
+            let obstacle = (seen as? EtcdCluster)?.deletionObstacle.map {
+                ". That waits: \($0.reason); until \($0.unblockedWhen)"
+            }
+            let text = "\(old.reference) is being deleted; the new one is made once it is gone\(obstacle ?? "")\n"
+            if text != said { context.note(text) }
+            said = text
+            guard context.clock.uptime() < deadline else {
+                throw StillThere(message: "is still being deleted, and was not applied: apply it again when it is gone")
+            }
+            try await context.clock.sleep(for: .milliseconds(500))
+            do {
+                seen = try await context.client.get(Object.self, old.metadata.name)
+            } catch let error as RefusedRequest where error.code == 404 {
+                return
+            }
+            if seen.metadata.uid != old.metadata.uid { return }
+        }
+    }
+
+    /// A deletion that can take no last snapshot waits for another `deletionPolicy`. Where a spec answers that, it is about the
+    /// old cluster, and asks for no new one.
+    private func changeDeletion<Object: NamedObject>(of old: Object, by object: Object, in context: Context) async throws {
+        guard var cluster = old as? EtcdCluster, let policy = (object as? EtcdCluster)?.spec.deletionPolicy,
+            cluster.spec.deletionPolicy == .snapshotThenDelete, policy != .snapshotThenDelete, cluster.deletionObstacle != nil
+        else { return }
+        cluster.spec.deletionPolicy = policy
+        // The status is written all the time; the uid says which object is meant.
+        cluster.metadata.resourceVersion = ""
+        _ = try await context.client.replace(cluster)
+        context.print("\(old.reference) configured")
+        throw StillThere(
+            message: "is being deleted, from now on with deletionPolicy \(policy.rawValue): for a new one apply the file again")
+    }
+}

@@ -1,0 +1,47 @@
+internal import ArgumentParser
+internal import NIOHTTP1
+internal import Rendering
+internal import Resources
+internal import YAML
+
+struct BackupsCommand: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "backups",
+        abstract: "Show what a cluster can be restored from, for how long, and how.",
+        discussion: """
+            Lists each snapshot with the retention rules that keep it and until when they do, the times that can be restored \
+            with their gaps, and the commands that restore. It changes nothing.
+
+            Examples:
+              quorate backups orders
+              quorate backups orders -o json
+            """)
+
+    enum Output: String, CaseIterable, ExpressibleByArgument {
+        case json, yaml
+    }
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @Option(name: [.short, .long], help: ArgumentHelp("json or yaml.", valueName: "format"))
+    var output: Output?
+
+    @OptionGroup var server: ServerOptions
+
+    func run(in context: Context) async throws {
+        let report = try await context.client.backups(of: self.name)
+        switch self.output {
+        case .json: context.write(String(decoding: report.document.json(isPretty: true), as: UTF8.self))
+        case .yaml: context.write(report.yaml())
+        case nil: context.print(BackupsView.lines(report, of: self.name, style: context.terminal.style))
+        }
+    }
+}
+
+extension ControllerClient {
+    fileprivate func backups(of cluster: String) async throws -> BackupReport {
+        let node = try Codec.node(await self.send(.GET, self.path(EtcdCluster.plural, cluster, "backups")))
+        return try Codec.read(node)
+    }
+}

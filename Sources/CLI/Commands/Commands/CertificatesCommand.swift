@@ -1,0 +1,127 @@
+internal import ArgumentParser
+internal import Certificates
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+
+/// What concerns the certificates of clusters that speak TLS.
+struct CertificatesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "certificates",
+        abstract: "Get a certificate for a client, or replace a cluster's certificate authority.",
+        discussion: """
+            Clusters whose spec has tls: {} get their certificates from the controller, which renews them. Clients get theirs \
+            here.
+
+            Examples:
+              quorate certificates client orders
+              quorate certificates rotate orders
+            """, subcommands: [ClientCertificateCommand.self, RotateAuthority.self])
+}
+
+struct ClientCertificateCommand: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "client",
+        abstract: "Write the files that a client needs, and print how to use them.",
+        discussion: """
+            Writes ca.crt, client.crt and client.key. The key is made here and does not leave this machine. The certificate \
+            lasts as long as spec.tls.certificateLifetime says; run the command again before it ends. A client that reads \
+            the files for each connection, as etcdctl and Go's clients do, goes on without a restart.
+
+            Examples:
+              quorate certificates client orders
+              quorate certificates client orders --user alice --output /etc/orders-client
+              quorate certificates client orders --no-common-name --output ./gateway-client
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @Option(name: .long, help: ArgumentHelp("The certificate's common name; with etcd's auth, the user.", valueName: "name"))
+    var user = "client"
+
+    @Flag(name: .long, help: "Issue a certificate without a common name, as etcd's JSON gateway requires with users.")
+    var noCommonName = false
+
+    @Option(
+        name: .long, help: ArgumentHelp("Where to write; ./NAME-client when left out.", valueName: "dir"),
+        completion: .directory)
+    var output: String?
+
+    @OptionGroup var server: ServerOptions
+
+    func run(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        let directory = absolutePath(self.output ?? "\(self.name)-client")
+        // A renewed certificate keeps its key, so that a client which reads the files now finds two that fit.
+        let known = (try? InputFile.read("\(directory)/client.key")).map { String(decoding: $0, as: UTF8.self) }
+        let pair = known.flatMap { KeyPair(privateKey: $0) } ?? KeyPair()
+        let issued = try await context.client.certify(
+            self.noCommonName ? "" : self.user, publicKey: pair.publicKey, for: self.name)
+        let files = [
+            ("ca.crt", issued.authorities), ("client.key", pair.privateKey), ("client.crt", issued.certificate),
+        ]
+        do throws(DiskError) {
+            for (name, text) in files { try RealDisk().write(text, to: "\(directory)/\(name)") }
+        } catch {
+            throw CommandError(.failed, error.description)
+        }
+        let subject = self.noCommonName ? "without a common name" : "for \(self.user)"
+        context.note("\(directory): a certificate \(subject), which expires at \(issued.ends)\n")
+        let urls = Endpoints.urls(of: cluster.status)
+        let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
+        context.print(
+            "etcdctl --endpoints \(endpoints) --cacert \(directory)/ca.crt --cert \(directory)/client.crt "
+                + "--key \(directory)/client.key")
+    }
+}
+
+struct RotateAuthority: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rotate",
+        abstract: "Replace a cluster's certificate authority now.",
+        discussion: """
+            The controller does this by itself long before an authority ends. Members first learn to trust a new authority, \
+            one at a time; then it issues their certificates; the old one is trusted until all that it issued has expired. \
+            `quorate describe ec NAME` shows how far it is.
+
+            Clients need new files right away, by `quorate certificates client NAME`: those from before do not know the new \
+            authority. By itself the controller gives them the time to renew their files.
+
+            Examples:
+              quorate certificates rotate orders
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @OptionGroup var server: ServerOptions
+
+    func run(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        guard let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) else {
+            throw CommandError(.failed, "\(self.name) has no certificate authority that the controller manages")
+        }
+        _ = try await context.client.patch(
+            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(rotateAuthorityAnnotation)":"\#(signer.id)"}}}"#)
+        context.print(
+            "\(cluster.reference): another authority takes the place of \(signer.id), member by member; to follow it:  "
+                + "quorate describe ec \(self.name)")
+    }
+}
+
+extension RealDisk {
+    /// Puts a file in place whole. Only its owner can read it.
+    fileprivate func write(_ text: String, to path: String) throws(DiskError) {
+        let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+        try self.makeDirectory(directory)
+        let file = try self.open(path + ".new", .create)
+        try file.truncate(to: 0)
+        try file.write(Array(text.utf8), at: 0)
+        try file.sync()
+        try file.close()
+        try self.rename(path + ".new", to: path)
+        try self.syncDirectory(directory)
+    }
+}

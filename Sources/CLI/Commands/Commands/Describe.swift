@@ -1,0 +1,68 @@
+internal import ArgumentParser
+internal import Rendering
+internal import Resources
+
+struct Describe: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show one object in full; a cluster with members, conditions, what is under way or blocked, events, backups.",
+        discussion: """
+            Examples:
+              quorate describe orders
+              quorate describe ec orders
+              quorate describe host b
+              quorate describe er/orders-20261122t230256z
+            """)
+
+    @Argument(
+        help: "A cluster's name; or ec, es, er, ed or eh, or a longer name of the same; or both, as ec/orders.",
+        completion: .names(.kindsAndClusters))
+    var kind: String
+
+    @Argument(help: "The object's name, after its kind.", completion: .names(.ofKind))
+    var name: String?
+
+    @OptionGroup var server: ServerOptions
+
+    func validate() throws {
+        _ = try ObjectName(self.kind, self.name, mayBeCluster: true)
+    }
+
+    func run(in context: Context) async throws {
+        let object = try ObjectName(self.kind, self.name, mayBeCluster: true)
+        let name = object.name
+        switch object.kind {
+        case .cluster:
+            let cluster = try await context.client.get(EtcdCluster.self, name)
+            let events = try await context.client.events(kind: EtcdCluster.kind, name: name)
+                .filter { $0.uid.isEmpty || $0.uid == cluster.metadata.uid }
+            let snapshots = try await context.client.list(EtcdSnapshot.self).items.filter { $0.spec.clusterRef == name }
+            let view = DescribeView(
+                cluster: cluster, events: events, snapshots: snapshots, now: context.now, style: context.terminal.style)
+            context.print(view.lines())
+        case .snapshot:
+            context.write(try await context.client.get(EtcdSnapshot.self, name).yaml())
+            let events = try await context.client.events(kind: EtcdSnapshot.kind, name: name)
+            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
+        case .restore:
+            let restore = try await context.client.get(EtcdRestore.self, name)
+            context.write(restore.yaml())
+            context.print([""] + RestoreView.report(restore, now: context.now))
+            let events = try await context.client.events(kind: EtcdRestore.kind, name: name)
+            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
+        case .drill:
+            context.write(try await context.client.get(EtcdDrill.self, name).yaml())
+            let events = try await context.client.events(kind: EtcdDrill.kind, name: name)
+            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
+        case .host:
+            let host = try await context.client.get(EtcdHost.self, name)
+            let events = try await context.client.events(kind: EtcdHost.kind, name: name)
+                .filter { $0.uid.isEmpty || $0.uid == host.metadata.uid }
+            var everywhere = context.client
+            everywhere.namespace = nil
+            let clusters = try await everywhere.list(EtcdCluster.self).items
+            let view = HostView(
+                host: host, clusters: clusters, events: events, now: context.now, style: context.terminal.style)
+            context.print(view.lines())
+        }
+    }
+}

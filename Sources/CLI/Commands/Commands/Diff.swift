@@ -1,0 +1,105 @@
+internal import ArgumentParser
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import YAML
+
+struct DiffCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "diff",
+        abstract: "Show how keys differ between two snapshots or data directories, or two revisions of one.",
+        discussion: """
+            Each side is a snapshot, a database, or a data directory, as a path, file:// or s3:// URI; @REVISION selects an \
+            earlier revision of it. The sources are not changed: a log that goes further than its database is applied to a \
+            copy in a temporary directory.
+
+            --as-writes prints transactions for the running cluster, whose state is --to: they bring back the keys that \
+            --from has and --to has not. Keys that are there stay as they are, with whatever was written to them since; a \
+            key whose lease has ended stays away. --undo takes back every difference instead: changed keys get their old \
+            values, and new keys are deleted.
+
+            Each key gets one line of JSON for POST /v3/kv/txn. A transaction does nothing if its key was changed after \
+            --to, so that nothing newer is overwritten. For a cluster that a controller runs, \
+            `quorate restore NAME --prefix PREFIX` does all of this.
+
+            Examples:
+              quorate diff --from monday.db --to tuesday.db --prefix /registry/pods/
+              quorate diff --from ./data/m1@4711 --to ./data/m1
+              quorate diff --from now.db@4711 --to now.db --prefix /config/ --as-writes |
+                while read -r txn; do curl -s http://127.0.0.1:2379/v3/kv/txn -d "$txn"; done
+            """)
+
+    @Option(
+        name: .long, help: ArgumentHelp("The earlier state, or the good one.", valueName: "path[@revision]"),
+        completion: .file())
+    var from: String
+
+    @Option(name: .long, help: ArgumentHelp("The later state.", valueName: "path[@revision]"), completion: .file())
+    var to: String
+
+    @Option(name: .long, help: ArgumentHelp("Only keys with this prefix.", valueName: "prefix"))
+    var prefix: String?
+
+    @Flag(name: .long, help: "Print the transactions that bring back the keys that are missing at --to.")
+    var asWrites = false
+
+    @Flag(name: .long, help: "With --as-writes: also set changed keys back, and delete the keys that are new.")
+    var undo = false
+
+    @Flag(name: .long, help: "With --as-writes: also bring back keys whose lease has ended, without a lease.")
+    var endedLeases = false
+
+    @Flag(name: .long, help: "Print JSON.")
+    var json = false
+
+    func validate() throws {
+        guard self.asWrites || !(self.undo || self.endedLeases) else {
+            throw ValidationError("--undo and --ended-leases say what --as-writes prints; give it too.")
+        }
+    }
+
+    func run() throws {
+        let disk = backupDisk()
+        let scratch = "\(ProcessEnvironment.variable("TMPDIR") ?? "/tmp")/quorate-diff-\(getpid())"
+        defer { try? Self.removeTree(scratch, disk) }
+        try self.run(Output.standard(), scratch: scratch, disk: disk)
+    }
+
+    func run(_ output: Output, scratch: String, disk: any Disk) throws(CommandError) {
+        let keys = KeyRange(prefix: KeyText.bytes(self.prefix ?? ""))
+        let (from, to) = (try Self.point(self.from), try Self.point(self.to))
+        let diff = try output.run { progress throws(RecoveryError) in
+            try Diff.run(
+                from: from, to: to, keys: keys, scratch: scratch, disk: disk,
+                progress: progress)
+        }
+        if self.asWrites {
+            let extent: Diff.Extent =
+                self.undo ? .everything : self.endedLeases ? .missingWithEndedLeases : .missing
+            let notes = try output.run { _ throws(RecoveryError) in
+                try diff.writes(extent) { output.write(String(decoding: $0.json(), as: UTF8.self) + "\n") }
+            }
+            for line in DiffView.notes(notes) { output.note("note: \(line)\n") }
+        } else if self.json {
+            output.print(diff.node)
+        } else {
+            output.print(DiffView.lines(diff, style: output.terminal.style))
+        }
+    }
+
+    static func point(_ text: String) throws(CommandError) -> DiffPoint {
+        var point = DiffPoint(parsing: text)
+        point.path = try Files.local(point.path)
+        return point
+    }
+
+    private static func removeTree(_ path: String, _ disk: any Disk) throws {
+        guard let info = try disk.stat(path) else { return }
+        if info.isDirectory {
+            for name in try disk.list(path) { try Self.removeTree("\(path)/\(name)", disk) }
+        }
+        try disk.remove(path)
+    }
+}

@@ -1,0 +1,239 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Get: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "List clusters, snapshots, restores, drills, hosts and events, or show one object.",
+        discussion: """
+            Kinds: ec (etcdclusters), es (etcdsnapshots), er (etcdrestores), ed (etcddrills), eh (etcdhosts). Without one, \
+            all kinds are listed that have objects. Events are what happened in the last hour, the latest last.
+
+            Examples:
+              quorate get
+              quorate get ec
+              quorate get ec,es
+              quorate get ec/orders
+              quorate get ec orders -o yaml
+              quorate get es -o wide
+              quorate get ec -o name
+              quorate get ec orders -o jsonpath='{.status.phase}'
+              quorate get ec --watch
+              quorate get events orders --since 10m
+            """)
+
+    enum Output: Sendable, Hashable {
+        case wide, yaml, json, name
+        case path(ValuePath)
+
+        static let words = ["name", "wide", "yaml", "json", "jsonpath="]
+
+        static func read(_ word: String) throws -> Output {
+            switch word {
+            case "wide": return .wide
+            case "yaml": return .yaml
+            case "json": return .json
+            case "name": return .name
+            case _ where word.hasPrefix("jsonpath="): return .path(try ValuePath(String(word.dropFirst(9))))
+            default:
+                let near = Orders.nearest(word, in: Self.words).map { "did you mean \($0)?" }
+                throw ValidationError(near ?? "there are name, wide, yaml, json and jsonpath={.status.phase}")
+            }
+        }
+    }
+
+    @Argument(
+        help: "ec, es, er, ed or eh, or a longer name; several with commas, or one object as ec/orders; or events.",
+        completion: .names(.kinds(and: EventList.words)))
+    var kind: String?
+
+    @Argument(help: "An object's name; without it, all are listed.", completion: .names(.ofKind))
+    var name: String?
+
+    @Option(
+        name: [.short, .long],
+        help: ArgumentHelp(
+            "name, wide, yaml, json, or jsonpath=TEXT with paths in braces, such as {.items[*].metadata.name}.",
+            valueName: "format"),
+        completion: .list(Output.words), transform: Output.read)
+    var output: Output?
+
+    @Flag(name: [.short, .long], help: "Keep showing changes until Ctrl-C.")
+    var watch = false
+
+    @Flag(name: .long, help: "Leave out the first line of tables.")
+    var noHeaders = false
+
+    @Flag(name: [.customShort("A"), .long], help: "List the objects of all namespaces.")
+    var allNamespaces = false
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("For events: only those since a time, or since 10m for ten minutes ago.", valueName: "time"),
+        transform: { try TimeSpan.moment($0, now: SystemClock().now()) })
+    var since: Timestamp?
+
+    @OptionGroup var server: ServerOptions
+
+    /// Nil where objects are asked for.
+    private var events: EventList? {
+        guard EventList.isMeant(self.kind) else { return nil }
+        return EventList(about: self.name, since: self.since, output: self.output, watches: self.watch)
+    }
+
+    func validate() throws {
+        if let events { return try events.validate() }
+        guard self.since == nil else {
+            throw ValidationError("--since is for events: quorate get events --since 10m")
+        }
+        let target = try ObjectTarget(self.kind, self.name)
+        guard !self.watch || target.kinds.count == 1 else {
+            throw ValidationError("--watch follows one kind, such as: quorate get ec --watch")
+        }
+        guard !self.allNamespaces || target.name == nil && !self.watch else {
+            throw ValidationError("-A lists all namespaces; to watch, or for one object, name its namespace with -n instead.")
+        }
+    }
+
+    func run(in context: Context) async throws {
+        var (command, context) = (self, context)
+        if self.allNamespaces { context.client.namespace = nil }
+        if let events { return try await events.run(in: context) }
+        let target = try ObjectTarget(self.kind, self.name)
+        command.name = target.name
+        if target.kinds.count == 1 { return try await command.show(target.kinds[0], in: context) }
+        try await command.show(target.kinds, in: context)
+    }
+
+    private func show(_ kind: ResourceKind, in context: Context) async throws {
+        func open<Object: NamedObject>(_ type: Object.Type) async throws {
+            if self.watch { return try await Watching(command: self, context: context).follow(type) }
+            if let name = self.name {
+                return context.write(try self.text(of: [await context.client.get(type, name)], isList: false, in: context))
+            }
+            let list = try await context.client.list(type)
+            if list.items.isEmpty, self.output == nil || self.output == .wide {
+                return context.note("No \(type.plural) found.\n")
+            }
+            context.write(try self.text(of: list.items, isList: true, in: context))
+        }
+        try await open(kind.type)
+    }
+
+    /// Several kinds, those without objects left out. Names in tables have their kind before them.
+    private func show(_ kinds: [ResourceKind], in context: Context) async throws {
+        var (objects, tables): ([any NamedObject], [TextTable]) = ([], [])
+        func add<Object: NamedObject>(_ type: Object.Type) async throws {
+            let items: [Object] =
+                if let name { [try await context.client.get(type, name)] } else { try await context.client.list(type).items }
+            guard !items.isEmpty else { return }
+            objects += items
+            tables.append(self.table(items, prefix: "\(type.shortName)/", in: context))
+        }
+        for kind in kinds { try await add(kind.type) }
+        switch self.output {
+        case .json: context.write(Codec.listText(objects))
+        case .yaml: context.write(objects.map { $0.yaml() }.joined(separator: "---\n"))
+        case .name: context.print(objects.map { $0.reference })
+        case .path(let path): context.write(path.text(of: Codec.list(objects)))
+        case .wide, nil:
+            if objects.isEmpty { return context.note("No objects found.\n") }
+            for (index, table) in tables.enumerated() {
+                context.print((index > 0 && !self.noHeaders ? [""] : []) + self.lines(table, in: context))
+            }
+        }
+    }
+
+    private func lines(_ table: TextTable, in context: Context) -> [String] {
+        Array(table.lines(style: context.terminal.style).dropFirst(self.noHeaders ? 1 : 0))
+    }
+
+    /// Of all namespaces, each object's is shown where they are not all in `default`.
+    private func table<Object: NamedObject>(_ objects: [Object], prefix: String = "", in context: Context) -> TextTable {
+        var table = Object.table(objects, now: context.now, wide: self.output == .wide)
+        for row in table.rows.indices { table.rows[row][0].text = prefix + table.rows[row][0].text }
+        guard self.allNamespaces, objects.contains(where: { $0.metadata.namespace != "default" }) else { return table }
+        table.header.insert("NAMESPACE", at: 0)
+        for (row, object) in objects.enumerated() { table.rows[row].insert(.init(object.metadata.namespace), at: 0) }
+        return table
+    }
+
+    /// Objects in the form asked for.
+    func text<Object: NamedObject>(of objects: [Object], isList: Bool, in context: Context) throws -> String {
+        switch self.output {
+        case .json: return isList ? Codec.listText(objects) : objects.map { Codec.jsonText($0) }.joined()
+        case .yaml: return objects.map { $0.yaml() }.joined(separator: "---\n")
+        case .name: return objects.map { "\($0.reference)\n" }.joined()
+        case .path(let path):
+            // As kubectl, without an end of line; but changes that are followed have one each.
+            if isList { return path.text(of: Codec.list(objects)) }
+            return objects.map { path.text(of: $0.document) + (self.watch ? "\n" : "") }.joined()
+        case .wide, nil:
+            return self.lines(self.table(objects, in: context), in: context).map { "\($0)\n" }.joined()
+        }
+    }
+}
+
+/// `get --watch`: the table is drawn again in place on a terminal; elsewhere, and in the background, each change is
+/// a line more.
+private struct Watching {
+    var command: Get
+    var context: Context
+
+    func follow<Object: NamedObject>(_ type: Object.Type) async throws {
+        self.context.endWithReader()
+        var screen = Screen()
+        var isFirst = true
+        while true {
+            var list = try await self.context.client.list(type)
+            list.items.removeAll { !self.concerns($0) }
+            if let name = self.command.name, list.items.isEmpty, isFirst {
+                throw CommandError(.failed, "\(type.plural) \"\(name)\" not found")
+            }
+            var known = Dictionary(list.items.map { ($0.metadata.name, $0) }) { $1 }
+            try self.show(known, changed: list.items, isFirst: isFirst, on: &screen)
+            isFirst = false
+            try await self.context.client.watch(type, after: list.resourceVersion) { event in
+                switch event {
+                case .present(let object) where self.concerns(object):
+                    known[object.metadata.name] = object
+                    try self.show(known, changed: [object], isFirst: false, on: &screen)
+                case .deleted(let object) where self.concerns(object):
+                    known[object.metadata.name] = nil
+                    try self.show(known, changed: [], isFirst: false, on: &screen)
+                case .failed: return false
+                default: break
+                }
+                return true
+            }
+            // The controller ended the stream: it may be going down, so do not ask again at once.
+            try await self.context.clock.sleep(for: .seconds(1))
+        }
+    }
+
+    private func concerns(_ object: some NamedObject) -> Bool {
+        self.command.name == nil || object.metadata.name == self.command.name
+    }
+
+    private func show<Object: NamedObject>(
+        _ known: [String: Object], changed: [Object], isFirst: Bool, on screen: inout Screen
+    ) throws {
+        let isTable = self.command.output == nil || self.command.output == .wide
+        if isTable, self.context.terminal.isTerminal, Terminal.isInForeground() {
+            let terminal = Terminal.standardOutput()
+            let objects = known.sorted { $0.key < $1.key }.map(\.value)
+            let table = Object.table(objects, now: self.context.now, wide: self.command.output == .wide)
+            return self.context.write(screen.redraw(table.lines(style: terminal.style, width: terminal.width)))
+        }
+        // Whatever is written from here on must not be drawn over later.
+        screen = Screen()
+        guard isTable else {
+            if !changed.isEmpty { self.context.write(try self.command.text(of: changed, isList: false, in: self.context)) }
+            return
+        }
+        let table = Object.table(changed, now: self.context.now, wide: self.command.output == .wide)
+        self.context.print(Array(table.lines().dropFirst(isFirst && !self.command.noHeaders ? 0 : 1)))
+    }
+}

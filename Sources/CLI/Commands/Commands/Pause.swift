@@ -1,0 +1,61 @@
+internal import ArgumentParser
+internal import Platform
+internal import Resources
+
+struct Pause: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Stop changing a cluster; it keeps running, and the controller keeps watching it.",
+        discussion: """
+            Snapshots and restores that are asked for meanwhile are refused, and so are those that have not begun. A step that \
+            the controller has begun is done to its end: the command waits for that, for half a minute at most.
+
+            Examples:
+              quorate pause orders
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @OptionGroup var server: ServerOptions
+
+    private static let patience: Duration = .seconds(30)
+
+    func run(in context: Context) async throws {
+        var cluster = try await context.client.patch(EtcdCluster.self, self.name, #"{"spec":{"paused":true}}"#)
+        let deadline = context.clock.uptime() + Self.patience
+        var progress = Progress(context: context, title: cluster.reference)
+        // Once the controller has seen this spec it begins nothing more.
+        while cluster.status.observedGeneration < cluster.metadata.generation {
+            let step = cluster.status.operation.map { "\($0.intent) (\($0.step))" } ?? "the controller has not seen it yet"
+            guard context.clock.uptime() < deadline else {
+                return context.print("\(cluster.reference) will be paused after the step that is being done now: \(step)")
+            }
+            progress.show("Pausing", step)
+            try await context.clock.sleep(for: Progress.interval)
+            cluster = try await context.client.get(EtcdCluster.self, self.name)
+        }
+        context.print("\(cluster.reference) paused; go on with:  quorate resume \(self.name)")
+        if let operation = cluster.status.operation {
+            context.note("warning: this also pauses what is under way: \(operation.intent)\n")
+        }
+    }
+}
+
+struct Resume: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Let the controller change a paused cluster again.",
+        discussion: """
+            Examples:
+              quorate resume orders
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @OptionGroup var server: ServerOptions
+
+    func run(in context: Context) async throws {
+        let cluster = try await context.client.patch(EtcdCluster.self, self.name, #"{"spec":{"paused":false}}"#)
+        context.print("\(cluster.reference) resumed")
+    }
+}

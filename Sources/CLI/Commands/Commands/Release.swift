@@ -1,0 +1,149 @@
+internal import Adoption
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+struct Release: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Stop managing a cluster, which runs on as an ordinary etcd cluster.",
+        discussion: """
+            Without --approve it shows which members there are and what they will lack, and changes nothing; then it ends with \
+            code 3. With --approve it writes a systemd unit and its environment for each member of this machine, prints how to \
+            install them, and has the controller forget the cluster. No member is stopped and no data is touched, whatever \
+            deletionPolicy says. A change that is under way is done first.
+
+            Members on other machines need units too. There, --units-only writes them and releases nothing. Once that is done, \
+            --approve --elsewhere-done releases the cluster.
+
+            The cluster's spec is written beside the units: `quorate apply -f` takes the cluster back.
+
+            Examples:
+              quorate release orders
+              quorate release orders --directory ./units --approve
+              quorate release orders --directory ./units --units-only --server HOST:7300
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @Option(
+        name: .long, help: ArgumentHelp("Where the units are written; by default ./NAME-units.", valueName: "directory"),
+        completion: .directory)
+    var directory: String?
+
+    @Flag(name: .long, help: "Write the units, and release the cluster.")
+    var approve = false
+
+    @Flag(name: .long, help: "Write the units of this machine's members, and release nothing.")
+    var unitsOnly = false
+
+    @Flag(name: .long, help: "Members on other machines have their units already.")
+    var elsewhereDone = false
+
+    @OptionGroup var server: ServerOptions
+
+    /// How long the controller may take to forget a cluster with nothing under way.
+    private static let patience: Duration = .seconds(60)
+
+    func validate() throws {
+        guard !self.approve || !self.unitsOnly else {
+            throw ValidationError("--units-only releases nothing: leave it out, or --approve.")
+        }
+        guard self.directory?.isEmpty != true else { throw ValidationError("--directory is a directory.") }
+    }
+
+    func run(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        if let refusal = ReleaseView.refusal(cluster) { throw CommandError(.unsafe, refusal) }
+        let units = try cluster.status.members.map { member throws(CommandError) in try MemberUnit(member, of: self.name) }
+        let far = zip(cluster.status.members, units).filter { $0.1 == nil }.map(\.0)
+        guard self.approve || self.unitsOnly else {
+            context.print(ReleaseView.proposal(cluster, far: Set(far.map(\.name)), now: context.now))
+            throw CommandError.preview("Nothing was changed. To go on:  quorate release \(self.name) --approve")
+        }
+        guard self.unitsOnly || far.isEmpty || self.elsewhereDone else {
+            throw CommandError(
+                .unsafe,
+                """
+                nothing was changed: \(far.map(\.name).joined(separator: ", ")) would have no systemd unit on other machines
+                  On those machines:  quorate release \(self.name) --units-only --server ADDRESS
+                  Then here:          quorate release \(self.name) --approve --elsewhere-done
+                """)
+        }
+        try self.write(
+            zip(cluster.status.members, units).compactMap { member, unit in unit.map { ($0, member.pid ?? 0) } }, context)
+        guard self.approve else { return }
+        let spec = try self.writeSpec(of: cluster)
+        try await self.release(cluster, in: context)
+        context.note("To take it back:  quorate apply -f \(spec)\n")
+    }
+
+    private var place: String { absolutePath(self.directory ?? "\(self.name)-units") }
+
+    /// What the next controller is told about the cluster. It finds the members where they are.
+    private func writeSpec(of cluster: EtcdCluster) throws(CommandError) -> String {
+        var plain = cluster
+        // Its data is there: it does not begin with anything else.
+        plain.spec.bootstrap = nil
+        plain.spec.paused = false
+        let path = "\(self.place)/\(self.name).yaml"
+        do throws(DiskError) {
+            let disk = RealDisk()
+            try disk.makeDirectory(self.place)
+            try disk.replace(path, with: Array(AdoptionView.spec(plain).utf8))
+        } catch { throw CommandError(.failed, "\(error)") }
+        return path
+    }
+
+    private func write(_ units: [(unit: MemberUnit, pid: Int32)], _ context: Context) throws(CommandError) {
+        let directory = self.place
+        guard !units.isEmpty else { return context.note("No member of \(self.name) runs on this machine.\n") }
+        let disk = RealDisk()
+        do throws(DiskError) {
+            try disk.makeDirectory(directory)
+            for (unit, _) in units {
+                try disk.replace("\(directory)/\(unit.unitFile)", with: Array(unit.unitText.utf8))
+                try disk.replace("\(directory)/\(unit.environmentFile)", with: Array(unit.environmentText.utf8))
+            }
+        } catch { throw CommandError(.failed, "\(error)") }
+        context.print(ReleaseView.installation(units, from: directory))
+    }
+
+    /// Orders it, and waits until the object is gone. A controller that does not know the order does nothing.
+    private func release(_ cluster: EtcdCluster, in context: Context) async throws {
+        let annotation = ReleaseOrder.annotation
+        let order = #"{"metadata":{"annotations":{"\#(annotation)":"\#(cluster.metadata.uid)"}}}"#
+        _ = try await context.client.patch(EtcdCluster.self, self.name, order)
+        let deadline = context.clock.uptime() + Self.patience
+        var progress = Progress(context: context, title: cluster.reference)
+        while let seen = try await self.look(for: cluster, in: context) {
+            let obstacle = seen.status.blocked.first { $0.action == "Release" }
+            progress.show("Releasing", obstacle?.reason ?? "")
+            guard context.clock.uptime() < deadline else {
+                guard obstacle == nil else {
+                    return context.print("\(cluster.reference) will be released once that is done")
+                }
+                // Left there, a later controller would carry it out to everybody's surprise.
+                let back = #"{"metadata":{"annotations":{"\#(annotation)":null}}}"#
+                _ = try await context.client.patch(EtcdCluster.self, self.name, back)
+                throw CommandError(
+                    .failed, "the controller did not release it, and the order is taken back: is it of an earlier release?")
+            }
+            try await context.clock.sleep(for: Progress.interval)
+        }
+        context.print("\(cluster.reference) released; its members run on")
+        if let file = Delete.file(of: cluster) { context.note("\(file)\n") }
+    }
+
+    /// Nil once it is gone. What has its name then is another one.
+    private func look(for cluster: EtcdCluster, in context: Context) async throws -> EtcdCluster? {
+        do {
+            let seen = try await context.client.get(EtcdCluster.self, self.name)
+            return seen.metadata.uid == cluster.metadata.uid ? seen : nil
+        } catch let error as RefusedRequest where error.code == 404 {
+            return nil
+        }
+    }
+}

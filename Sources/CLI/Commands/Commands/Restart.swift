@@ -1,0 +1,141 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Restart: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Restart a cluster's members, one after the other, as after an upgrade of their program.",
+        discussion: """
+            Shows which members will be restarted in which order, and how many others may fail meanwhile; then asks, unless \
+            --yes is given. The leader comes last, after it handed over. Each member must be healthy and have caught up before \
+            the next one is restarted. The controller does it: ending this command stops nothing, and `quorate pause NAME` does.
+
+            Examples:
+              quorate restart orders
+              quorate restart orders --member orders-2 --yes
+              quorate restart orders --yes --wait=false
+            """)
+
+    @Argument(help: "The cluster's name, or ec/NAME.")
+    var kind: String
+
+    @Argument(help: "The cluster's name after its kind, as in: ec orders.")
+    var name: String?
+
+    @Option(name: .long, help: ArgumentHelp("Restart this member alone; can be given for several.", valueName: "name"))
+    var member: [String] = []
+
+    @Flag(name: [.short, .long], help: "Do not ask.")
+    var yes = false
+
+    @Option(name: .long, help: ArgumentHelp("Whether to wait until all are restarted.", valueName: "true|false"))
+    var wait = true
+
+    @OptionGroup var server: ServerOptions
+
+    func validate() throws {
+        guard try ObjectName(self.kind, self.name, mayBeCluster: true).kind == .cluster else {
+            throw ValidationError("Only clusters have members to restart: quorate restart ec/NAME")
+        }
+    }
+
+    func run(in context: Context) async throws {
+        let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
+        let cluster = try await context.client.get(EtcdCluster.self, name)
+        if let order = self.orderUnderWay(in: cluster) {
+            context.note("The same restart is already under way, and is not repeated.\n")
+            return try await self.follow(order, of: cluster, in: context)
+        }
+        try self.refuse(cluster)
+        let order = RestartOrder(self.member, at: context.now, after: cluster.status.restart)
+        let steps = try await self.steps(for: order, cluster, in: context)
+        context.print(RestartView.lines(steps, of: cluster, style: context.terminal.style))
+        try self.ask(in: context)
+        _ = try await context.client.patch(
+            EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartOrder.annotation)":"\#(order.text)"}}}"#)
+        guard self.wait else {
+            return context.print("\(cluster.reference): ordered; follow it with:  quorate describe \(name)")
+        }
+        try await self.follow(order, of: cluster, in: context)
+    }
+
+    /// The same order, when it was given before and is not done yet.
+    private func orderUnderWay(in cluster: EtcdCluster) -> RestartOrder? {
+        guard let restart = cluster.status.restart, !restart.waiting.isEmpty, let order = RestartOrder(restart.order) else {
+            return nil
+        }
+        return Set(order.members) == Set(self.member) ? order : nil
+    }
+
+    /// Refuses what the controller would refuse or wait with, nobody knows how long.
+    private func refuse(_ cluster: EtcdCluster) throws(CommandError) {
+        let name = cluster.metadata.name
+        let members = cluster.status.members.map(\.name)
+        for member in self.member where !members.contains(member) {
+            let near = Orders.nearest(member, in: members).map { "; did you mean \($0)?" }
+            throw CommandError(
+                .usage, "\(name) has no member \"\(member)\"" + (near ?? "; it has \(members.joined(separator: ", "))"))
+        }
+        if cluster.metadata.deletionTimestamp != nil {
+            throw CommandError(.unsafe, "\(name) is being deleted, so no member is restarted")
+        }
+        if cluster.spec.paused {
+            throw CommandError(.unsafe, "\(name) is paused, so no member is restarted; first:  quorate resume \(name)")
+        }
+        if let quorate = cluster.condition("Quorate"), quorate.status == .false {
+            throw CommandError(.unsafe, "\(name) has no quorum, so no member is restarted: \(quorate.message)")
+        }
+    }
+
+    /// What the controller would do for an order, up to the last restart.
+    private func steps(for order: RestartOrder, _ cluster: EtcdCluster, in context: Context) async throws -> [PlanStep] {
+        var ordered = EtcdCluster(metadata: cluster.metadata, spec: cluster.spec)
+        // The controller may have written to it since.
+        ordered.metadata.resourceVersion = ""
+        ordered.metadata.annotations[RestartOrder.annotation] = order.text
+        let plan = try await context.client.plan(ordered)
+        if let last = plan.steps.lastIndex(where: { RestartView.restarted(in: $0) != nil }) {
+            return Array(plan.steps[...last])
+        }
+        guard let obstacle = RestartView.obstacle(among: plan.blocked) else {
+            throw CommandError(
+                .failed,
+                "the controller would restart no member: none runs, or the controller is older than this command and does not "
+                    + "know the order")
+        }
+        throw CommandError(.unsafe, "nothing is restarted: \(obstacle.reason). That waits until \(obstacle.unblockedWhen)")
+    }
+
+    private func ask(in context: Context) throws(CommandError) {
+        if self.yes { return }
+        guard let ask = context.ask else {
+            throw CommandError(
+                .unsafe, "nothing was restarted. There is no terminal to ask on: --yes restarts without asking")
+        }
+        guard ["y", "yes"].contains((ask("Restart? [y/N] ") ?? "").lowercased()) else {
+            throw CommandError(.unsafe, "nothing was restarted")
+        }
+    }
+
+    /// Shows who is still to be restarted, until all have been and are healthy.
+    private func follow(_ order: RestartOrder, of cluster: EtcdCluster, in context: Context) async throws {
+        var progress = Progress(context: context, title: cluster.reference)
+        while true {
+            let seen = try await context.client.get(EtcdCluster.self, cluster.metadata.name)
+            guard seen.metadata.uid == cluster.metadata.uid, seen.metadata.annotations[RestartOrder.annotation] != nil else {
+                throw CommandError(
+                    .failed, "\(cluster.reference): the order was withdrawn; members that were not restarted keep running")
+            }
+            // A later order adds to this one.
+            if let restart = seen.status.restart, !order.isNew(after: restart) {
+                if let refusal = restart.refusal { throw CommandError(.unsafe, refusal) }
+                let away = seen.status.members.filter { $0.state != .ready && $0.state != .learner }.map(\.name)
+                if restart.waiting.isEmpty, away.isEmpty { return context.print("\(cluster.reference) restarted") }
+                progress.show(RestartView.phase(waiting: restart.members, away), RestartView.delay(of: seen))
+            }
+            try await context.clock.sleep(for: Progress.interval)
+        }
+    }
+}

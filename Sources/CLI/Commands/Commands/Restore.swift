@@ -1,0 +1,280 @@
+internal import ArgumentParser
+internal import Backups
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Restore: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Restore a running controller's cluster from its backups.",
+        discussion: """
+            Without --approve: the controller reads the snapshot, and the command prints what a restore would do, the plan's \
+            name, and how to approve it; then it ends with code 3. With --approve PLAN it carries out that plan, or says what \
+            has changed since and shows a new one. With --approve alone it carries out what the command line says, at once. It \
+            shows each phase, and prints a report. An order counts once: given again, it is answered with its result. Ctrl-C \
+            withdraws a restore that has not begun.
+
+            A preview changes and blocks nothing; --cancel withdraws it.
+
+            The restored data is built in full before any member is stopped. Old data is moved aside, never deleted, and the \
+            cluster gets a new id. If the WAL archive is damaged before the target, the restore is refused; \
+            --allow-damaged-log restores up to the damage. A restore that is approved while another one is under way, or has \
+            failed, replaces it.
+
+            With --prefix, only deleted keys come back, into the cluster as it runs: nothing is stopped, and nothing that was \
+            written since is touched.
+
+            To restore files without a controller, use `quorate restore-files`.
+
+            Examples:
+              quorate restore orders
+              quorate restore orders --approve orders-20261122t230256z
+              quorate restore orders --approve
+              quorate restore orders --before-delete /registry/pods/default/db
+              quorate restore orders --prefix /registry/pods/ --before-delete /registry/pods/default/db
+              quorate restore orders --to-time 2026-11-22T14:03:22Z --approve
+              quorate restore orders --to-time 2m
+              quorate restore orders --from backups/orders/orders-20261122T230000Z.snapshot --approve
+              quorate restore orders --from data/orders/removed/orders-1-orders-20261122t230256z-20261122T230301Z
+              quorate restore orders --undo
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String?
+
+    @Argument(help: "A plan that this command showed before; it has its own source and moment.", completion: .names(.plans))
+    var plan: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "A snapshot, a whole backup store, or what an earlier restore moved aside; by default the cluster's own store.",
+            valueName: "uri"), completion: .file())
+    var from: [String] = []
+
+    @Flag(name: .long, help: "Carry it out.")
+    var approve = false
+
+    @OptionGroup(title: "Back to a moment") var moment: RestoreTargetOptions
+    @OptionGroup(title: "Deleted keys alone") var keys: BringBackOptions
+    @OptionGroup(title: "Taking a restore back") var takeBack: TakeBackOptions
+    /// `restore --from PATH --data-dir DIR` was there before ``RestoreFiles`` and still works.
+    @OptionGroup(visibility: .hidden) var files: RestoreFileOptions
+    @OptionGroup var server: ServerOptions
+
+    func validate() throws {
+        guard self.files.isGiven else {
+            guard self.name != nil else {
+                throw ValidationError("Give a cluster's name. To restore files without a controller: quorate restore-files")
+            }
+            guard self.from.count < 2 else {
+                throw ValidationError("A cluster is restored from one snapshot; give --from once.")
+            }
+            if self.server.meansOperator, let path = self.from.first, !path.contains(":/") {
+                throw ValidationError(
+                    "\(path) is a file of this machine, which the operator in Kubernetes cannot read. --from takes a URI, "
+                        + "such as those that `get es -o wide` lists.")
+            }
+            if self.keys.isGiven, self.moment.allowDamagedLog {
+                throw ValidationError("--allow-damaged-log restores a whole cluster: leave it out, or leave out --prefix.")
+            }
+            let hasSource = !self.from.isEmpty || self.moment.target != .latest || self.keys.isGiven
+            try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
+            guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
+                throw ValidationError(
+                    "A plan has its own source and moment: leave out --from, --prefix and the moment, or the plan. "
+                        + "To carry out that plan:  quorate restore \(self.cluster) --approve \(self.plan ?? "")")
+            }
+            return
+        }
+        guard self.name == nil, !self.approve, self.server.server == nil, !self.keys.isGiven, !self.takeBack.undo,
+            !self.takeBack.cancel
+        else {
+            throw ValidationError(
+                "--data-dir needs no controller: leave out the name, --approve, --undo, --cancel, --prefix "
+                    + "and --server.")
+        }
+        try self.files.validate(sources: self.from)
+    }
+
+    mutating func run() async throws {
+        let command = self
+        guard self.files.isGiven else { return try await Withdrawal.onSignal { try await command.runWithController() } }
+        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
+    }
+
+    /// How long the command waits for the controller's proposal.
+    private static let patience: Duration = .seconds(120)
+
+    func run(in context: Context) async throws {
+        if self.keys.isGiven {
+            let (from, server) = (self.from.first, self.server)
+            return try await BringBack(
+                options: self.keys, cluster: self.cluster, from: from, moment: self.moment, isApproved: self.approve,
+                server: server
+            ).run(in: context)
+        }
+        if self.takeBack.cancel { return try await RestoreCancellation(cluster: self.cluster).run(in: context) }
+        if let plan {
+            let restore = try await self.find(plan, in: context)
+            guard self.approve else { return try await self.show(restore, in: context) }
+            return try await self.carryOut(restore, in: context)
+        }
+        let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
+        let ago = self.moment.toTime?.ago
+        guard self.approve else { return try await self.show(self.order(self.source, ago, in: context), in: context) }
+        let restores = try await context.client.list(EtcdRestore.self).items
+        let snapshots = try await context.client.list(EtcdSnapshot.self).items
+        let wish = RestoreWish.read(
+            self.source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: context.now)
+        switch wish {
+        case .plan(let plan):
+            let target = plan.ago == nil ? "" : ", as it was shown: \(plan.spec.source.target)"
+            context.note("This approves the plan \(plan.metadata.name)\(target).\n")
+            try await self.carryOut(plan, in: context)
+        case .underWay(let restore):
+            context.note("The same restore is already under way: \(restore.reference). It is not repeated.\n")
+            try await self.follow(restore, isOwn: false, in: context)
+        case .done(let restore):
+            context.note(
+                "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago, so it is not "
+                    + "repeated. To restore once more, begin with:  \(self.command(like: restore))\n"
+            )
+            context.print(RestoreView.report(restore, now: context.now))
+        case .unclear(let other): throw CommandError(.unsafe, RestoreView.question(about: other))
+        case .late(let plan): try await self.showAnew(plan, because: plan.status.message, in: context)
+        case .new:
+            let restore = try await self.order(self.source, ago, isApproved: true, in: context)
+            context.note("A new order: \(restore.reference)\n")
+            try await self.follow(restore, isOwn: true, in: context)
+        }
+    }
+
+    /// Given, as ``validate()`` made sure.
+    private var cluster: String { self.name ?? "" }
+
+    private var source: RestoreSource {
+        var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
+        source.isUndo = self.takeBack.undo
+        source.allowsDamagedLog = self.moment.allowDamagedLog
+        return source
+    }
+
+    /// What shows a plan of the same. Words such as "2m" mean another moment by now, and stay what was typed.
+    private func command(like restore: EtcdRestore) -> String {
+        guard let ago = self.moment.toTime?.ago else { return restore.planCommand }
+        var plain = restore
+        plain.spec.source.target = .latest
+        return "\(plain.planCommand) --to-time \(ago)"
+    }
+
+    /// Asks for a restore: an approved one, or a plan.
+    /// - Parameter ago: See ``RestoreWish/agoAnnotation``.
+    private func order(
+        _ source: RestoreSource, _ ago: TimeSpan?, isApproved: Bool = false, in context: Context
+    ) async throws -> EtcdRestore {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.cluster))
+        restore.ago = ago
+        restore.spec.source = source
+        restore.spec.approved = isApproved
+        let (order, cluster) = (restore, self.cluster)
+        return try await Withdrawal.unbroken {
+            try await context.client.create(order, for: cluster, at: context.now)
+        }
+    }
+
+    /// Shows each phase of an approved restore, and its report at the end.
+    /// - Parameter isOwn: Whether this command gave the order, and takes it back on Ctrl-C.
+    private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
+        let end = try await Withdrawal.guarding(restore, isOwn: isOwn, in: context) { () async throws -> EtcdRestore in
+            var progress = Progress(context: context, title: restore.reference)
+            while true {
+                let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
+                progress.show(seen.status.phase.rawValue, seen.status.message)
+                if seen.isOver { return seen }
+                try await context.clock.sleep(for: Progress.interval)
+            }
+        }
+        if end.status.reason == Orders.Refusal.outdated.rawValue {
+            return try await self.showAnew(end, because: end.status.message, in: context)
+        }
+        context.print(RestoreView.report(end, now: context.now))
+        if end.status.phase == .failed { throw CommandError(.failed, "\(end.reference): \(end.status.message)") }
+    }
+
+    // MARK: Plans
+
+    private func find(_ plan: String, in context: Context) async throws -> EtcdRestore {
+        do {
+            let restore = try await context.client.get(EtcdRestore.self, plan)
+            if restore.spec.clusterRef == self.cluster { return restore }
+        } catch let error as RefusedRequest where error.code == 404 {}
+        throw CommandError(
+            .usage, "\(self.cluster) has no plan \(plan); this shows one, and its name:  quorate restore \(self.cluster)")
+    }
+
+    /// Approves a plan, and follows it to its end.
+    private func carryOut(_ plan: EtcdRestore, in context: Context) async throws {
+        let name = plan.metadata.name
+        if plan.spec.approved {
+            context.note("\(plan.reference) was approved before, so it is not repeated.\n")
+            return try await self.follow(plan, isOwn: false, in: context)
+        }
+        if plan.isOver { return try await self.showAnew(plan, because: plan.status.message, in: context) }
+        if let end = plan.end, end <= context.now {
+            return try await self.showAnew(plan, because: "It expired at \(end).", in: context)
+        }
+        let approved = try await Withdrawal.unbroken {
+            try await context.client.patch(EtcdRestore.self, name, #"{"spec":{"approved":true}}"#)
+        }
+        try await self.follow(approved, isOwn: true, in: context)
+    }
+
+    /// Shows what a restore would do, and how to approve exactly that.
+    private func show(_ restore: EtcdRestore, in context: Context) async throws {
+        guard !restore.spec.approved, !restore.isOver else {
+            context.note("\(restore.reference)  \(restore.status.phase.rawValue)\n")
+            return context.print(RestoreView.report(restore, now: context.now))
+        }
+        let plan = try await self.proposal(restore, in: context)
+        let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
+        context.print(RestoreView.proposal(for: cluster, by: plan, now: context.now))
+        throw CommandError.preview("Nothing was done. \(RestoreView.approval(of: plan))")
+    }
+
+    /// Shows what a plan that is no longer carried out comes to now.
+    private func showAnew(_ old: EtcdRestore, because reason: String, in context: Context) async throws {
+        context.note("\(old.reference): \(reason)\nThis is what the same restore would do now.\n")
+        try await self.show(self.order(old.spec.source, old.ago, in: context), in: context)
+    }
+
+    /// Waits until the controller has read the snapshot.
+    private func proposal(_ restore: EtcdRestore, in context: Context) async throws -> EtcdRestore {
+        let start = context.clock.uptime()
+        var progress = Progress(context: context, title: restore.reference)
+        while true {
+            let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
+            switch seen.status.phase {
+            case .failed: throw CommandError(.failed, "\(restore.reference): \(seen.status.message)")
+            case .awaitingApproval where seen.status.report != nil: return seen
+            default: progress.show(seen.status.phase.rawValue, seen.status.message)
+            }
+            guard context.clock.uptime() - start < Self.patience else {
+                throw CommandError(
+                    .failed,
+                    "the snapshot is not read yet; look again with:  quorate describe er \(restore.metadata.name)"
+                )
+            }
+            try await context.clock.sleep(for: Progress.interval)
+        }
+    }
+}
+
+extension RestoreSource {
+    /// The controller may run in another directory: a path becomes a whole one, a URI stays.
+    static func uri(of text: String) -> String {
+        if text.contains("://") { return text }
+        return SnapshotLocation(path: absolutePath(text)).uri
+    }
+}

@@ -1,0 +1,137 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Rendering
+
+/// How a data directory is made from files. Named as etcdutl names them, where it has them.
+struct RestoreFileOptions: ParsableArguments {
+    @Option(
+        name: .long, help: ArgumentHelp("The data directory to make. It must not exist, or be empty.", valueName: "dir"),
+        completion: .directory)
+    var dataDir: String?
+
+    @Option(name: .customLong("name"), help: ArgumentHelp("The member's name; by default `default`.", valueName: "name"))
+    var memberName: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The members of the new cluster; by default NAME=http://localhost:2380.", valueName: "name=url,..."))
+    var initialCluster: String?
+
+    @Option(name: .long, help: ArgumentHelp("The new cluster's token; by default etcd-cluster.", valueName: "token"))
+    var initialClusterToken: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The member's own URLs, which must be those in --initial-cluster.", valueName: "url,..."))
+    var initialAdvertisePeerUrls: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Add this to the restored revision; 0 adds nothing. The default is computed from the sources.", valueName: "n"))
+    var bumpRevision: Int64?
+
+    @Flag(
+        name: .long, inversion: .prefixedNo,
+        help: "Mark the revisions that --bump-revision skips as compacted; the default if it skips any.")
+    var markCompacted: Bool?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The release of etcd that is to start on the directory, such as 3.5; needed if it is older than the sources'.",
+            valueName: "version"))
+    var etcdVersion: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The release that wrote the WAL, such as 3.5.30; needed only if the restore asks for it.", valueName: "version"))
+    var sourceVersion: String?
+
+    @Flag(name: .long, help: "Use a snapshot even if its hash is missing or wrong.")
+    var skipHashCheck = false
+
+    @Flag(name: .long, help: "Use sources of different clusters as if they were of one.")
+    var allowForeignSources = false
+
+    @Option(
+        name: .customLong("cluster"),
+        help: ArgumentHelp("Whose backups to use, if clusters share the store.", valueName: "name"))
+    var sourceCluster: String?
+
+    @Flag(name: .long, help: "Print the report as JSON.")
+    var json = false
+
+    /// Whether any of these is.
+    var isGiven: Bool {
+        self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
+            || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
+            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
+            || self.sourceVersion != nil || self.json
+    }
+
+    func validate() throws {
+        if let bumpRevision, bumpRevision < 0 { throw ValidationError("--bump-revision is 0 or more.") }
+        if self.bumpRevision == 0, self.markCompacted == true {
+            throw ValidationError("--mark-compacted marks the revisions that are skipped: leave out --bump-revision 0.")
+        }
+        if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
+            throw ValidationError("--etcd-version is a release from 3.4 on, such as 3.6, not \"\(etcdVersion)\".")
+        }
+        if let sourceVersion, sourceVersion.wholeMatch(of: /3\.\d+\.\d+/) == nil {
+            throw ValidationError(
+                "--source-version is a release with its patch number, such as 3.5.30, not \"\(sourceVersion)\".")
+        }
+        do { _ = try self.cluster() } catch { throw ValidationError(error.description) }
+    }
+
+    /// What ``validate()`` cannot see: whether the sources and the directory are given.
+    func validate(sources: [String]) throws {
+        guard self.dataDir != nil else { throw ValidationError("Give --data-dir, the directory to make.") }
+        guard !sources.isEmpty else { throw ValidationError("Give --from, what to restore from.") }
+    }
+
+    private func cluster() throws(NewClusterError) -> NewCluster {
+        let name = self.memberName ?? "default"
+        return try NewCluster(
+            name: name, initialCluster: self.initialCluster ?? "\(name)=http://localhost:2380",
+            token: self.initialClusterToken ?? "etcd-cluster",
+            advertised: self.initialAdvertisePeerUrls?.split(separator: ",").map(String.init))
+    }
+
+    func request(from sources: [String], to target: RestoreTarget) throws(CommandError) -> RestoreRequest {
+        let cluster: NewCluster
+        do throws(NewClusterError) { cluster = try self.cluster() } catch { throw CommandError(.usage, error.description) }
+        var paths: [String] = []
+        for source in sources { paths.append(try Files.local(source)) }
+        var request = RestoreRequest(
+            from: paths, to: self.dataDir ?? "", target: target, cluster: cluster,
+            bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)
+        request.release = self.etcdVersion.flatMap { DataVersion($0) }
+        request.sourceReleases = self.sourceVersion.map { [$0] } ?? []
+        request.overridesRecordedRelease = self.sourceVersion != nil
+        request.sourceClusterName = self.sourceCluster
+        request.skipsHashCheck = self.skipHashCheck
+        request.allowsForeignSources = self.allowForeignSources
+
+        return request
+    }
+
+    func run(
+        from sources: [String], to point: RestoreTargetOptions, _ output: Output, disk: any Disk
+    ) throws(CommandError) {
+        var request = try self.request(from: sources, to: point.target)
+        request.allowsDamagedLog = point.allowDamagedLog
+        let report = try output.run { progress throws(RecoveryError) in
+            try Recovery.Restore.run(request, disk: disk, progress: progress)
+        }
+        if self.json {
+            output.print(report.node)
+        } else {
+            output.print(RestoreReportView.lines(report, style: output.terminal.style))
+        }
+    }
+}

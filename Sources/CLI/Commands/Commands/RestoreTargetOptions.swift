@@ -1,0 +1,49 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+
+/// A moment as a person typed it.
+struct TypedMoment: Sendable, Hashable {
+    var time: Timestamp
+    /// How long before the command it was, where that was typed: the same words mean another moment the next time.
+    var ago: TimeSpan?
+
+    init(_ word: String, now: Timestamp) throws(ValidationError) {
+        self.time = try TimeSpan.moment(word, now: now)
+        self.ago = Timestamp(rfc3339: word) == nil ? TimeSpan(argument: word) : nil
+    }
+}
+
+/// The moment that `restore` and `restore-files` go back to.
+struct RestoreTargetOptions: ParsableArguments {
+    @Option(name: .long, help: ArgumentHelp("Restore everything up to this revision.", valueName: "n"))
+    var toRevision: Int64?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Restore everything proven to have been written by this time: 2026-11-22T14:03:22Z, or 2m for two minutes ago.",
+            valueName: "time"),
+        transform: { try TypedMoment($0, now: SystemClock().now()) })
+    var toTime: TypedMoment?
+
+    @Option(name: .long, help: ArgumentHelp("Restore everything before the last deletion of this key.", valueName: "key"))
+    var beforeDelete: String?
+
+    @Flag(name: .long, help: "Restore up to damage in a WAL or a gap in the WAL archive. Later writes are lost.")
+    var allowDamagedLog = false
+
+    func validate() throws {
+        let targets = [self.toRevision != nil, self.toTime != nil, self.beforeDelete != nil].count { $0 }
+        guard targets < 2 else { throw ValidationError("Give one of --to-revision, --to-time and --before-delete.") }
+        if let toRevision, toRevision < 1 { throw ValidationError("--to-revision is 1 or more.") }
+        if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete is a key.") }
+    }
+
+    var target: RestoreTarget {
+        if let toRevision { return .revision(toRevision) }
+        if let toTime { return .time(toTime.time) }
+        if let beforeDelete { return .beforeDelete(beforeDelete) }
+        return .latest
+    }
+}

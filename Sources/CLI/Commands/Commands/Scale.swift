@@ -1,0 +1,93 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Scale: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Change how many members a cluster has.",
+        discussion: """
+            Changes spec.replicas; the controller adds or removes one member after the other, and --timeout waits for that. A \
+            spec file that has the cluster stays as it is, and the command says so: what it says counts again once it changes.
+
+            Examples:
+              quorate scale orders --replicas 5
+              quorate scale orders --replicas 5 --timeout 10m
+              quorate scale ec/orders --replicas 5
+            """)
+
+    @Argument(help: "The cluster's name, or ec/NAME.", completion: .names(.kindsAndClusters))
+    var kind: String
+
+    @Argument(help: "The cluster's name after its kind, as in: ec orders.", completion: .names(.ofKind))
+    var name: String?
+
+    @Option(name: .long, help: ArgumentHelp("How many members it is to have.", valueName: "n"))
+    var replicas: Int
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("How long to wait for the cluster to have that many members, such as 10m.", valueName: "time")
+    )
+    var timeout: TimeSpan?
+
+    @OptionGroup var server: ServerOptions
+
+    func validate() throws {
+        guard try ObjectName(self.kind, self.name, mayBeCluster: true).kind == .cluster else {
+            throw ValidationError("Only clusters can be scaled: quorate scale ec/NAME --replicas \(self.replicas)")
+        }
+    }
+
+    func run(in context: Context) async throws {
+        let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
+        let cluster = try await context.client.patch(EtcdCluster.self, name, #"{"spec":{"replicas":\#(self.replicas)}}"#)
+        context.print("\(cluster.reference) scaled to \(Human.count(cluster.spec.replicas, "member"))")
+        if let text = Self.file(of: cluster) { context.note("\(text)\n") }
+        guard let state = Self.state(of: cluster) else { return }
+        if cluster.spec.paused {
+            let words = "\(name) is paused: no member comes or goes until  quorate resume \(name)"
+            guard self.timeout == nil else { throw CommandError(.failed, words) }
+            return context.note("\(words)\n")
+        }
+        guard let timeout else { return context.note("Not there yet: \(state). --timeout 10m waits for it.\n") }
+        try await self.awaitSize(of: cluster, for: timeout, in: context)
+    }
+
+    private func awaitSize(of changed: EtcdCluster, for timeout: TimeSpan, in context: Context) async throws {
+        let deadline = context.clock.uptime() + timeout.duration
+        var progress = Progress(context: context, title: changed.reference)
+        var cluster = changed
+        while let state = Self.state(of: cluster) {
+            progress.show("Scaling", state)
+            guard context.clock.uptime() < deadline else {
+                throw CommandError(
+                    .failed, "after \(Human.age(timeout.duration)), \(changed.reference) is still scaling: \(state)"
+                )
+            }
+            try await context.clock.sleep(for: Progress.interval)
+            cluster = try await context.client.get(EtcdCluster.self, changed.metadata.name)
+        }
+    }
+
+    /// How far a cluster is from the members that it is to have; nil once it has them.
+    static func state(of cluster: EtcdCluster) -> String? {
+        let (status, wanted) = (cluster.status, cluster.spec.replicas)
+        if status.members.count == wanted, status.readyReplicas == wanted,
+            status.observedGeneration >= cluster.metadata.generation
+        {
+            return nil
+        }
+        let doing = cluster.doing.map { "; \($0)" } ?? ""
+        return "\(status.readyReplicas) of \(Human.count(wanted, "member")) ready, \(status.members.count) there\(doing)"
+    }
+
+    /// What the change means for the spec file that the cluster stands in; nil where there is none, or where it says the same.
+    static func file(of cluster: EtcdCluster) -> String? {
+        guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
+        let differences = note.differences(from: cluster)
+        guard let difference = differences.first(where: { $0.hasPrefix("spec.replicas ") }) else { return nil }
+        return "\(difference). It stays so until that part of the file changes: write \(cluster.spec.replicas) into it too."
+    }
+}

@@ -1,0 +1,196 @@
+internal import ArgumentParser
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Rendering
+internal import Simulation
+
+#if QUORATE_PLANTED_BUGS
+    internal import EtcdWire
+#endif
+
+/// Runs simulated clusters, each from a seed.
+struct Simulate: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Simulate clusters from seeds, with everything going wrong that can.",
+        discussion: """
+            Each seed runs two simulations, in virtual time. In one, members run alone (consensus, log, database, store, \
+            watches) while their machines crash, and disks and network fail. In the other, the controller runs a cluster of \
+            such members: it is made, scaled, loses a member's data, fills its databases, loses its quorum, and is restored. \
+            Clients write and read meanwhile, and what they saw is checked. A seed decides everything: the same seed gives \
+            the same run and the same trace, on any machine. The exit code is 0 where every promise was kept.
+
+            With --only liveness, a third simulation runs instead: faults overlap with each other and with the controller's \
+            changes, and the controller must never stall.
+
+            Examples:
+              quorate simulate --seed 42
+              quorate simulate --seed 42 --only clusters
+              quorate simulate --seed 42 --only liveness
+              quorate simulate --seed 1 --count 1000 --quiet
+              quorate simulate --seed 1 --seconds 480 --quiet --ledger results.ndjson
+              quorate simulate --controller
+            """)
+
+    /// The simulations that a seed decides.
+    enum Part: String, ExpressibleByArgument, CaseIterable {
+        case members, clusters, liveness
+    }
+
+    @Option(help: "The first seed.")
+    var seed: UInt64 = 1
+
+    @Option(help: "How many seeds, one after another.")
+    var count: UInt64?
+
+    @Option(help: "Continue with further seeds for this many seconds.")
+    var seconds: Int64?
+
+    @Option(help: "Run only one simulation: members alone, clusters with their controller, or the controller's liveness.")
+    var only: Part?
+
+    @Flag(help: "Print only runs that broke a promise, and the sum.")
+    var quiet = false
+
+    @Flag(help: "End with the first run that broke a promise.")
+    var first = false
+
+    @Option(help: "Append the results of all runs to this file, as a line of JSON.", completion: .file())
+    var ledger: String?
+
+    @Option(help: "The name of the run in the ledger's line.")
+    var commit = ""
+
+    @Flag(help: "Make members skip the sync of their logs, to check that the simulation notices.")
+    var withoutSync = false
+
+    @Flag(help: "Instead of members, run the controller: each effect of each scenario meets each fault.")
+    var controller = false
+
+    #if QUORATE_PLANTED_BUGS
+        @Option(help: "A mistake that all members make; by default none.")
+        var bug: String?
+    #endif
+
+    func run() async throws {
+        if self.controller { return try await self.sweep() }
+        try self.plantBug()
+        let clock = SystemClock()
+        let begin = clock.uptime()
+        var sum = Sum(seed: self.seed)
+        func goesOn() -> Bool {
+            if self.first, !sum.failed.isEmpty { return false }
+            if let seconds { return sum.seeds < self.count ?? .max && clock.uptime() - begin < .seconds(seconds) }
+            return sum.seeds < max(1, self.count ?? 1)
+        }
+        while goesOn() {
+            var options = MemberSimulation.Options(seed: self.seed &+ sum.seeds)
+            options.syncs = !self.withoutSync
+            sum.seeds += 1
+            if self.only == nil || self.only == .members {
+                let report = MemberSimulation.run(options)
+                self.show("\(report)", isOK: report.violations.isEmpty)
+                sum.add(report)
+            }
+            if self.only != .members {
+                let report =
+                    self.only == .liveness
+                    ? await LivenessSimulation.run(seed: options.seed)
+                    : await ClusterSimulation.run(MachineOptions(seed: options.seed))
+                let story = self.quiet ? [] : report.story.map { "\n  \($0)" }
+                self.show("\(report)\(story.joined())", isOK: report.violations.isEmpty)
+                sum.add(report)
+            }
+        }
+        let taken = (clock.uptime() - begin).components.seconds
+        if sum.seeds > 1 { Terminal.write("\(sum.description(after: taken))\n", to: STDOUT_FILENO) }
+        if let ledger { try self.append(sum.line(clock.now(), self.commit, taken), to: ledger) }
+        guard sum.failed.isEmpty else {
+            let only = self.only.map { " --only \($0.rawValue)" } ?? ""
+            let again = sum.failed.prefix(10).map { "quorate simulate --seed \($0)\(only)" }.joined(separator: "\n  ")
+            throw CommandError(
+                .failed, "\(sum.failed.count) of \(sum.seeds) runs broke a promise; to see them again:\n  \(again)")
+        }
+    }
+
+    private func show(_ report: String, isOK: Bool) {
+        if !self.quiet || !isOK { Terminal.write("\(report)\n", to: STDOUT_FILENO) }
+    }
+
+    private func sweep() async throws {
+        let outcome = await FaultSweep.everything()
+        for failure in outcome.failures { Terminal.write("\(failure)\n", to: STDOUT_FILENO) }
+        guard outcome.failures.isEmpty else {
+            throw CommandError(.failed, "\(outcome.failures.count) promises were broken in \(outcome.runs) runs")
+        }
+        Terminal.write("\(outcome.runs) runs of the controller, each with a fault: all end as they should\n", to: STDOUT_FILENO)
+    }
+
+    private func plantBug() throws {
+        #if QUORATE_PLANTED_BUGS
+            if let bug {
+                guard let known = PlantedBug(rawValue: bug) else {
+                    let names = PlantedBug.allCases.map(\.rawValue).joined(separator: "\n  ")
+                    throw CommandError(.usage, "--bug: one of\n  \(names)")
+                }
+                known.plant()
+            }
+        #endif
+    }
+
+    private func append(_ line: String, to path: String) throws {
+        do throws(DiskError) {
+            let file = try RealDisk().open(path, .create)
+            try file.write(Array("\(line)\n".utf8), at: try file.size())
+            try file.close()
+        } catch {
+            throw CommandError(.failed, "\(error)")
+        }
+    }
+}
+
+/// What came of many runs.
+private struct Sum {
+    let seed: UInt64
+    var seeds: UInt64 = 0
+    /// Seeds, in order.
+    var failed: [UInt64] = []
+    var virtual = Duration.zero
+    var (requests, crashes, undecided) = (0, 0, 0)
+
+    init(seed: UInt64) {
+        self.seed = seed
+    }
+
+    mutating func add(_ report: MemberSimulation.Report) {
+        self.add(report.seed, report.violations, report.virtual, report.crashes)
+        self.requests += report.requests
+        self.undecided += report.undecided
+    }
+
+    mutating func add(_ report: ClusterSimulation.Report) {
+        self.add(report.seed, report.violations, report.virtual, report.crashes)
+        self.requests += report.writes
+    }
+
+    private mutating func add(_ seed: UInt64, _ violations: [String], _ virtual: Duration, _ crashes: Int) {
+        if !violations.isEmpty, self.failed.last != seed { self.failed.append(seed) }
+        self.virtual += virtual
+        self.crashes += crashes
+    }
+
+    private var virtualSeconds: Int64 { self.virtual.components.seconds }
+
+    func description(after seconds: Int64) -> String {
+        "\(self.seeds) seeds, \(self.failed.count) failed, \(self.undecided) undecided: \(self.virtualSeconds) s of virtual "
+            + "time, \(self.requests) requests and \(self.crashes) crashes in \(seconds) s"
+    }
+
+    func line(_ date: Timestamp, _ commit: String, _ seconds: Int64) -> String {
+        let whole = Timestamp(seconds: date.seconds)
+        return "{\"date\":\"\(whole)\",\"commit\":\"\(commit)\",\"seed\":\(self.seed),\"seeds\":\(self.seeds),"
+            + "\"failures\":\(self.failed.count),\"undecided\":\(self.undecided),"
+            + "\"simulatedSeconds\":\(self.virtualSeconds),\"requests\":\(self.requests),\"crashes\":\(self.crashes),"
+            + "\"seconds\":\(seconds)}"
+    }
+}

@@ -1,0 +1,99 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Snapshot: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Take a snapshot of a cluster now.",
+        discussion: """
+            Ctrl-C with --wait withdraws the snapshot unless it has begun.
+
+            Examples:
+              quorate snapshot orders --wait
+              quorate get es
+            """)
+
+    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    var name: String
+
+    @Flag(name: .long, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
+    var wait = false
+
+    @OptionGroup var server: ServerOptions
+
+    mutating func run() async throws {
+        let command = self
+        guard self.wait else { return try await command.runWithController() }
+        try await Withdrawal.onSignal { try await command.runWithController() }
+    }
+
+    func run(in context: Context) async throws {
+        // First, so that a wrong name is not reported as a failed snapshot.
+        _ = try await context.client.get(EtcdCluster.self, self.name)
+        let object = EtcdSnapshot(metadata: ObjectMeta(name: ""), spec: EtcdSnapshotSpec(clusterRef: self.name))
+        let cluster = self.name
+        let created = try await Withdrawal.unbroken {
+            try await context.client.create(object, for: cluster, at: context.now)
+        }
+        guard self.wait else {
+            context.print("\(created.reference) created; follow it with:  quorate get es \(created.metadata.name) --watch")
+            return
+        }
+        let artifact = try await Withdrawal.guarding(created, in: context) { try await self.awaitEnd(of: created, in: context) }
+        context.print(DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) })
+    }
+
+    private func awaitEnd(of created: EtcdSnapshot, in context: Context) async throws -> SnapshotArtifact {
+        var progress = Progress(context: context, title: created.reference)
+        while true {
+            let seen = try await context.client.get(EtcdSnapshot.self, created.metadata.name)
+            progress.show(seen.status.phase.rawValue, seen.status.message)
+            switch seen.status.phase {
+            case .pending, .inProgress:
+                if seen.status.reason == EtcdSnapshotStatus.refusedByStore { throw Self.refusal(of: seen) }
+                try await context.clock.sleep(for: Progress.interval)
+            case .failed: throw CommandError(.failed, "\(created.reference): \(seen.status.message)")
+            case .succeeded:
+                guard let artifact = seen.status.artifact else {
+                    throw CommandError(.failed, "\(created.reference) succeeded and names no snapshot")
+                }
+                return artifact
+            }
+        }
+    }
+
+    /// A store that refuses until a person does something is no reason to wait here. The controller does, as long as the order
+    /// stands.
+    private static func refusal(of order: EtcdSnapshot) -> CommandError {
+        let end = order.end.map { " until \($0)" } ?? ""
+        return CommandError(
+            .failed,
+            "\(order.reference) cannot be taken: \(order.status.message)\nThe controller goes on trying\(end). "
+                + "Follow it with:  quorate get es \(order.metadata.name) --watch")
+    }
+}
+
+/// Progress on standard error: a line for each phase, with the time since the start.
+struct Progress {
+    static let interval: Duration = .milliseconds(300)
+
+    private let context: Context
+    private let title: String
+    private let start: Timestamp
+    private var last = ""
+
+    init(context: Context, title: String) {
+        self.context = context
+        self.title = title
+        self.start = context.now
+    }
+
+    mutating func show(_ phase: String, _ message: String) {
+        let text = message.isEmpty ? phase : "\(phase): \(message)"
+        guard text != self.last else { return }
+        self.last = text
+        self.context.note("\(self.title)  \(Human.age(self.context.now - self.start))  \(text)\n")
+    }
+}

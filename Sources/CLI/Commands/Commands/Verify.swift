@@ -1,0 +1,65 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Rendering
+
+struct VerifyCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify",
+        abstract: "Check a snapshot, a data directory or a whole backup store: every page, row, record and checksum.",
+        discussion: """
+            Reads files of etcd with no etcd running, and changes nothing. Takes a snapshot, a member/snap/db, a data \
+            directory, or a directory of *.wal. Do not verify the directory of a member that runs.
+
+            Of a backup store it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored.
+
+            Ends with 0 when all is sound, with 1 when something is damaged or cannot be read.
+
+            Examples:
+              quorate verify backups/orders/orders-20261122T230000Z.snapshot
+              quorate verify ./data/orders-1 --json
+              quorate verify s3://backups/default/orders
+            """)
+
+    @Argument(
+        help: "A snapshot, a database, a data directory, a directory of *.wal, or a backup store; a path or URI.",
+        completion: .file(), transform: { try Files.local($0) })
+    var path: String
+
+    @Flag(name: .long, help: "Print the verdict as JSON.")
+    var json = false
+
+    func run() throws {
+        try self.run(Output.standard(), disk: backupDisk())
+    }
+
+    func run(_ output: Output, disk: any Disk) throws(CommandError) {
+        let store = try output.run { _ throws(RecoveryError) in try BackupSource(store: self.path, disk: disk) }
+        if let store { return try self.verify(store, output, disk) }
+        let verdict = try output.run { progress throws(RecoveryError) in
+            try Verify.run(self.path, disk: disk, progress: progress)
+        }
+        if self.json {
+            output.print(verdict.node)
+        } else {
+            output.print(VerifyView.lines(verdict, of: self.path, style: output.terminal.style))
+        }
+        if !verdict.isSound { throw .quietly(.failed) }
+    }
+
+    private func verify(_ store: BackupSource, _ output: Output, _ disk: any Disk) throws(CommandError) {
+        let scratch: DrillDirectory
+        do { scratch = try DrillDirectory.make(on: RealDisk()) } catch { throw CommandError(.failed, "\(error)") }
+        defer { try? scratch.remove(on: RealDisk()) }
+        let result = try output.run { progress throws(RecoveryError) in
+            try StoreVerification(store, scratch: "\(scratch.path)/replay", disk: disk, progress: progress)
+        }
+        if self.json {
+            output.print(StoreVerificationView.node(result))
+        } else {
+            output.print(StoreVerificationView.lines(result, of: self.path, style: output.terminal.style))
+        }
+        if !result.problems.isEmpty { throw .quietly(.failed) }
+    }
+}

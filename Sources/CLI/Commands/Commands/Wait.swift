@@ -1,0 +1,111 @@
+internal import ArgumentParser
+internal import Domain
+internal import Platform
+internal import Resources
+internal import YAML
+
+struct Wait: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Wait until an object has a condition, or is gone.",
+        discussion: """
+            A condition counts once the controller has seen the newest spec. Ends with code 1 when the time is up, and says \
+            how things stand. `quorate describe NAME` shows the conditions of a cluster.
+
+            Examples:
+              quorate wait ec/orders --for=condition=Available --timeout 60s
+              quorate wait ec/orders --for=condition=Progressing=False
+              quorate wait ec/orders --for=delete
+            """)
+
+    enum Goal: Sendable, Hashable {
+        case gone
+        case condition(String, status: String)
+
+        static func read(_ word: String) throws -> Goal {
+            if word == "delete" { return .gone }
+            let parts = word.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
+            guard (2...3).contains(parts.count), parts[0] == "condition", !parts.contains("") else {
+                throw ValidationError("there are delete, condition=TYPE and condition=TYPE=STATUS")
+            }
+            return .condition(parts[1], status: parts.count > 2 ? parts[2] : "True")
+        }
+    }
+
+    @Argument(help: "A cluster's name, or KIND/NAME.", completion: .names(.kindsAndClusters))
+    var kind: String
+
+    @Argument(help: "The object's name, after its kind.", completion: .names(.ofKind))
+    var name: String?
+
+    @Option(
+        name: .customLong("for"),
+        help: ArgumentHelp("condition=TYPE, condition=TYPE=STATUS, or delete.", valueName: "what"),
+        completion: .list(["condition=Available", "delete"]), transform: Goal.read)
+    var goal: Goal
+
+    @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 5m.", valueName: "time"))
+    var timeout = TimeSpan(seconds: 30)
+
+    @OptionGroup var server: ServerOptions
+
+    func validate() throws {
+        _ = try ObjectName(self.kind, self.name, mayBeCluster: true)
+    }
+
+    func run(in context: Context) async throws {
+        let object = try ObjectName(self.kind, self.name, mayBeCluster: true)
+        func open<Object: NamedObject>(_ type: Object.Type) async throws {
+            try await self.wait(for: type, object.name, in: context)
+        }
+        try await open(object.kind.type)
+    }
+
+    private func wait<Object: NamedObject>(for type: Object.Type, _ name: String, in context: Context) async throws {
+        let reference = "\(type.kind.lowercased())/\(name)"
+        // The controller reads spec files that were saved a moment ago before it plans: else the old spec would count.
+        if type == EtcdCluster.self, self.goal != .gone { _ = try? await context.client.plan(name) }
+        let deadline = context.clock.uptime() + self.timeout.duration
+        var first: String?
+        while true {
+            var state = "it is still there"
+            do {
+                let object = try await context.client.get(type, name)
+                switch self.goal {
+                case .gone:
+                    // What has its name then is another one.
+                    if let first, first != object.metadata.uid { return context.print("\(reference) deleted") }
+                    first = object.metadata.uid
+                case .condition(let condition, let status):
+                    guard let found = Self.state(of: condition, status, in: object) else {
+                        return context.print("\(reference) condition met")
+                    }
+                    state = found
+                }
+            } catch let error as RefusedRequest where error.code == 404 && self.goal == .gone {
+                return context.print("\(reference) deleted")
+            }
+            guard context.clock.uptime() < deadline else {
+                throw CommandError(.failed, "\(reference): timed out after \(self.timeout): \(state)")
+            }
+            try await context.clock.sleep(for: .milliseconds(500))
+        }
+    }
+
+    /// How a condition stands; nil where it is as wanted.
+    static func state(of type: String, _ status: String, in object: some NamedObject) -> String? {
+        let document = object.document
+        let conditions = document["status"]?["conditions"]?.sequence ?? []
+        let types = conditions.compactMap { $0["type"]?.string }
+        guard let condition = conditions.first(where: { $0["type"]?.string?.lowercased() == type.lowercased() }) else {
+            let near = Orders.nearest(type, in: types).map { "; did you mean \($0)?" }
+            return "it has no condition \(type)" + (near ?? (types.isEmpty ? "" : "; it has \(types.joined(separator: ", "))"))
+        }
+        let present = condition["status"]?.string ?? "Unknown"
+        // What was found of an older spec says nothing about this one.
+        if let seen = condition["observedGeneration"]?.int, seen < Int128(object.metadata.generation) {
+            return "the controller has not looked at its newest spec yet"
+        }
+        if present.lowercased() == status.lowercased() { return nil }
+        return "\(type) is \(present): \(condition["message"]?.string ?? "")"
+    }
+}

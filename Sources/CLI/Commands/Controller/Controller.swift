@@ -1,0 +1,452 @@
+internal import APIServer
+internal import Agents
+internal import Certificates
+internal import ControllerRuntime
+internal import Domain
+internal import EmbeddedStore
+internal import EtcdAPI
+internal import EtcdClient
+internal import Glibc
+internal import KubernetesOperator
+internal import Logging
+internal import Operator
+internal import PKI
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import Resources
+internal import Runtimes
+internal import ServiceLifecycle
+internal import Synchronization
+internal import UnixSignals
+internal import WALArchive
+
+/// Puts the controller together and runs it until it is told to stop.
+enum Controller {
+    static func run(_ options: RunOptions) async throws {
+        let (clock, disk) = (SystemClock(), RealDisk())
+        let isLive = options.logFormat == nil && Terminal.standardOutput().isTerminal
+        let log = self.logger(options, isLive: isLive, clock: clock)
+        let connector = GRPCConnector()
+        let home = try await self.kubernetes(options, disk, clock, log)
+        let doors = try self.doors(options, home?.consoleKey, disk, log)
+        let memory = try await self.memory(options, home, connector, clock, log)
+        let registry = MetricsRegistry()
+        let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
+        let hosts = self.hosts(options, machines, memory.client, disk, clock, log)
+        let authorities = ClusterAuthorities(
+            store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: home?.readSecret,
+            keysSecret: home.map { KeysSecret(client: $0.client) })
+        let pods = home?.pods(
+            dataDirectory: options.dataDirectory, store: memory.client, issuer: machines, authorities: authorities, disk: disk)
+        let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
+        let stores = OpenStores.shared
+        // Reads the members' data on all machines, and what is in backup stores.
+        let everywhere = stores.disk(over: members, scratch: "\(absolutePath(options.dataDirectory))/fetched")
+        let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
+        let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
+        let (hands, eyes) = self.handsAndEyes(connector, runtime, everywhere, clock, archives, authorities)
+        let controller = ClusterController(
+            client: memory.client, hands: hands, clock: clock, baseDirectory: options.baseDirectory,
+            zones: { Zones(disk: disk).rules($0) }, metrics: ControllerMetrics(registry), log: log)
+        let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
+        let drills = DrillSchedules(
+            server: doors.inner, logDirectory: options.dataDirectory, workingDirectory: options.baseDirectory, clock: clock,
+            zones: { Zones(disk: disk).rules($0) }, log: log)
+        let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
+        let news = ServiceNews(.own, servers: doors.all.count + others) { log.warning("\($0)") }
+        var services: [any Service] = doors.all.map { door in
+            ConsoleServer(
+                store: ToldStore(memory.client), clock: clock, metrics: registry,
+                planner: Plans(ObjectReader(memory.client), eyes, files, clock, disk, options, archives: everywhere),
+                authorities: authorities, undeleter: hands,
+                readiness: { memory.obstacles(to: controller).map(\.detail) },
+                listen: door.address, security: door.security, key: door.key, version: Version.number,
+                joinCommand: self.joinCommand(options, machines), disk: members, logger: log,
+                onRunning: { _ in news.serverRuns() })
+        }
+        services += self.servers(besideAPI: options, machines, registry, memory, controller, log) { news.serverRuns() }
+        services.append(
+            UntilShutdown {
+                await self.stand(memory, home, clock, log) { leadership, term in
+                    archives.begin()
+                    // Old history goes while this controller leads.
+                    async let tended: Void = memory.client.tend()
+                    await controller.lead(leadership) { objects in
+                        async let drills: Void = drills.follow(objects)
+                        async let hosts: Void = hosts.lead(objects, term: term)
+                        async let pods: Void? = pods?.lead(objects, term: term)
+                        await files.follow(objects)
+                        await drills
+                        await hosts
+                        await pods
+                    }
+                    await tended
+                    await archives.end(sendingFor: self.patienceWithBuckets)
+                }
+            })
+        services.append(UntilShutdown { await memory.client.look() })
+        if let pods { services.append(UntilShutdown { await pods.follow() }) }
+        if isLive { services.append(UntilShutdown { await LiveScreen(client: memory.client, clock: clock).run() }) }
+        services.append(news)
+        try await self.run(services, log) {
+            await hosts.shutdown()
+            await pods?.shutdown()
+            await memory.close()
+            await connector.close()
+        }
+    }
+
+    /// For how long the rest of archives is sent at the end: what a pod has not sent is gone with it. Who was deposed leaves
+    /// that to who leads now.
+    private static var patienceWithBuckets: Duration { Task.isShuttingDownGracefully ? .seconds(10) : .zero }
+
+    private static func run(
+        _ services: [any Service], _ log: Logger, end: @Sendable () async -> Void
+    ) async throws(CommandError) {
+        let group = ServiceGroup(services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: log)
+        var failure: (any Error)?
+        do { try await group.run() } catch { failure = error }
+        await end()
+        guard let failure, !(failure is CancellationError), !Task.isCancelled else { return }
+        throw CommandError(.failed, "\(failure)")
+    }
+
+    /// Stands for election until the task is cancelled.
+    /// - Parameter lead: Gets the term that agents are told, too.
+    private static func stand(
+        _ memory: Memory, _ home: KubernetesHome?, _ clock: SystemClock, _ log: Logger,
+        _ lead: @escaping @Sendable (Leadership, _ term: Int64) async -> Void
+    ) async {
+        let election: @Sendable (any StoreClient, @escaping @Sendable () -> Bool) -> LeaderElection = { client, isHeld in
+            LeaderElection(
+                client: client, key: ObjectKey.election, identity: "\(ProcessEnvironment.hostName)-\(getpid())",
+                ttl: .seconds(6),
+                isAlone: memory.isAlone, clock: clock, seed: UInt64(clock.now().nanoseconds), isHeld: isHeld, logger: log)
+        }
+        guard let home, let state = memory.kubernetes else {
+            return await election(memory.client) { true }.run { await lead($0, $0.fence.createRevision) }
+        }
+        await home.run(state, election: { election(state.local, $0) }, lead)
+    }
+
+    /// Nil for a controller without Kubernetes.
+    private static func kubernetes(
+        _ options: RunOptions, _ disk: RealDisk, _ clock: SystemClock, _ log: Logger
+    ) async throws -> KubernetesHome? {
+        guard let settings = options.kubernetes else { return nil }
+        let home = try await KubernetesHome.open(
+            settings, dataDirectory: options.dataDirectory, keyFile: options.keyFile, disk: disk, clock: clock, log: log)
+        OpenStores.readSecret.withLock { $0 = home.readStoreSecret }
+        return home
+    }
+
+    private static func files(
+        _ options: RunOptions, isAlone: Bool, _ disk: RealDisk, _ clock: SystemClock, _ log: Logger
+    ) -> SpecFiles {
+        SpecFiles(
+            options.specs.map { absolutePath($0) },
+            machine: isAlone ? "" : "\(ProcessEnvironment.hostName):\(absolutePath(options.dataDirectory))", disk: disk,
+            clock: clock, log: log
+        )
+    }
+
+    private static func hosts(
+        _ options: RunOptions, _ issuer: HostAuthority, _ store: any StoreClient, _ disk: RealDisk, _ clock: SystemClock,
+        _ log: Logger
+    ) -> Hosts {
+        Hosts(
+            store: store, issuer: issuer, scratch: "\(absolutePath(options.dataDirectory))/outgoing", disk: disk,
+            clock: clock, log: log)
+    }
+
+    static func processes(_ disk: RealDisk, _ clock: SystemClock) -> ProcessRuntime {
+        var members = ProcessRuntime.Settings()
+        members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
+        members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
+        members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
+        return ProcessRuntime(disk: disk, clock: clock, settings: members)
+    }
+
+    private static func handsAndEyes(
+        _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ clock: SystemClock, _ archives: LogArchives,
+        _ authorities: ClusterAuthorities
+    ) -> (LiveHands, LiveEyes) {
+        let stores = OpenStores.shared
+        let hands = LiveHands(
+            runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
+            buckets: stores, metrics: MemberMetrics())
+        let eyes = LiveEyes(
+            runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
+            buckets: stores)
+        return (hands.comparingData(), eyes)
+    }
+
+    /// Makes what `quorate host token` prints.
+    private static func joinCommand(
+        _ options: RunOptions, _ machines: HostAuthority
+    ) -> (@Sendable () async throws -> String)? {
+        guard let join = options.joinListen else { return nil }
+        return { "quorate agent --join \(join) --token \(try await machines.token())" }
+    }
+
+    // MARK: Where it listens
+
+    /// For machines that join, and for monitoring.
+    private static func servers(
+        besideAPI options: RunOptions, _ machines: HostAuthority, _ registry: MetricsRegistry,
+        _ memory: Memory, _ controller: ClusterController, _ log: Logger, onRunning: @escaping @Sendable () -> Void
+    ) -> [any Service] {
+        var servers: [any Service] = []
+        if let join = options.joinListen {
+            servers.append(JoinServer(registrar: machines, host: join.host, port: join.port, log: log, onRunning: onRunning))
+        }
+        if let place = options.metricsListen {
+            servers.append(
+                MetricsServer(
+                    metrics: registry, readiness: { memory.obstacles(to: controller).map(\.summary) },
+                    host: place.host, port: place.port, logger: log, onRunning: { _ in onRunning() }))
+        }
+        return servers
+    }
+
+    private struct Doors {
+        var all: [(address: ListenAddress, security: ServerSecurity?, key: String?)]
+        /// The one for processes that the controller starts, as `--server` takes it.
+        var inner: String
+    }
+
+    /// Where clients must show a certificate or a key, there is a socket too, for its owner and the controller's processes.
+    private static func doors(
+        _ options: RunOptions, _ key: ConsoleKey?, _ disk: RealDisk, _ log: Logger
+    ) throws(CommandError) -> Doors {
+        guard options.listenFiles != nil || key != nil else {
+            let all: [(ListenAddress, ServerSecurity?, String?)] = [(options.listen, nil, nil)]
+            guard case .tcp = options.listen else { return Doors(all: all, inner: "\(options.listen)") }
+            // With its scheme: certificates that the environment names are for other controllers.
+            return Doors(all: all, inner: "http://\(options.listen)")
+        }
+        do {
+            let security = try options.listenFiles.map { files in
+                try ServerSecurity(.init(files: files, requiresCertificate: true), disk: disk) { log.warning("\($0)") }
+            }
+            let directory = absolutePath(options.dataDirectory)
+            try disk.makeDirectory(directory)
+            let socket = try ListenAddress("unix:\(directory)/quorate.sock")
+            return Doors(all: [(options.listen, security, key?.text), (socket, nil, nil)], inner: "\(socket)")
+        } catch {
+            throw CommandError(.usage, "\(error)")
+        }
+    }
+
+    // MARK: The controller's state
+
+    private struct Memory: Sendable {
+        var client: KeptStore
+        /// Nobody else can have it open.
+        var isAlone: Bool
+        var kubernetes: KubernetesState?
+        var close: @Sendable () async -> Void
+
+        /// Why the controller is not ready; empty where it is.
+        func obstacles(to controller: ClusterController) -> [Obstacle] {
+            if let kubernetes, !kubernetes.held.isOpen, kubernetes.isStandby() { return [] }
+            return Obstacle.all(
+                holdsLease: self.kubernetes?.held.isOpen, storeProblem: self.client.problem, isAlone: self.isAlone,
+                standing: controller.standing)
+        }
+    }
+
+    /// Opens the memory, and takes over what was found for it.
+    private static func memory(
+        _ options: RunOptions, _ home: KubernetesHome?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+    ) async throws -> Memory {
+        let memory = try await self.openMemory(options, home, connector, clock, log)
+        do {
+            let remarks = try await options.recovery?.takeOver(into: memory.client, keyFile: options.keyFile, log) ?? []
+            for remark in remarks { log.notice("\(remark)") }
+            return memory
+        } catch {
+            await memory.close()
+            await connector.close()
+            throw error
+        }
+    }
+
+    /// Shows what `--recover` finds, also on machines that have joined this controller.
+    /// - Returns: What the command ends with: without approval the controller does not run. It is not thrown, because the
+    ///   optimizer of Swift 6.3 fails on that.
+    @inline(never)
+    static func show(_ recovery: RecoveryRun, _ options: RunOptions) async throws -> CommandError {
+        var options = options
+        options.logFormat = options.logFormat ?? .text
+        options.logLevel = "warning"
+        let (clock, connector) = (SystemClock(), GRPCConnector())
+        let log = self.logger(options, isLive: false, clock: clock)
+        let directory = "\(options.dataDirectory)/store"
+        var memory: Memory?
+        // To look makes no memory, and a controller that runs has its own to itself.
+        if try !options.store.isEmpty || RealDisk().stat(directory) != nil {
+            do { memory = try await self.openMemory(options, nil, connector, clock, log) } catch {
+                log.warning("machines that have joined are not asked: \(error)")
+            }
+        }
+        var failure: CommandError?
+        do throws(CommandError) {
+            try await recovery.show(.standard(), client: memory?.client, keyFile: options.keyFile, log)
+        } catch {
+            failure = error
+        }
+        await memory?.close()
+        await connector.close()
+        return failure ?? .quietly(.unsafe)
+    }
+
+    private static func openMemory(
+        _ options: RunOptions, _ home: KubernetesHome?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+    ) async throws -> Memory {
+        if !options.store.isEmpty {
+            log.info("the state is kept in an etcd cluster", metadata: ["endpoints": "\(options.store.joined(separator: ","))"])
+            let timeout = Duration.seconds(5)
+            guard let files = options.storeFiles else {
+                let client = connector.connect(to: options.store, timeout: timeout)
+                let kept = KeptStore(client, prefix: ObjectKey.root, clock: clock, log: log) {
+                    options.store.map { connector.connect(to: [$0], timeout: SecuredStore.maintenanceTimeout) }
+                }
+                return Memory(client: kept, isAlone: false, close: {})
+            }
+            let identity = try ClientIdentity(files) { log.warning("\($0)") }
+            let client = SecuredStore(endpoints: options.store, timeout: timeout, identity: identity, connector: connector)
+            let kept = KeptStore(client, prefix: ObjectKey.root, clock: clock, log: log) { client.members }
+            return Memory(client: kept, isAlone: false, close: {})
+        }
+        var configuration = EmbeddedStoreConfiguration()
+        configuration.onFatal = { reason in
+            // Everything acknowledged is on the disk. Only a restart can find out what else is.
+            Terminal.write("fatal: the controller's store: \(reason)\n", to: STDERR_FILENO)
+            _exit(1)
+        }
+        // What Kubernetes has is never mixed with the state of a controller without it.
+        let directory = "\(options.dataDirectory)/\(home == nil ? "store" : "kubernetes")"
+        do {
+            let store = try await EmbeddedStore.open(directory: directory, configuration: configuration)
+            let state = home?.store(over: store)
+            let kept = KeptStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
+            return Memory(client: kept, isAlone: true, kubernetes: state) { try? await store.close() }
+        } catch {
+            throw CommandError(.failed, "the controller's store \(directory): \(error)")
+        }
+    }
+
+    // MARK: Logs
+
+    private static func logger(_ options: RunOptions, isLive: Bool, clock: SystemClock) -> Logger {
+        let level = Logger.Level(rawValue: options.logLevel) ?? .info
+        let format = options.logFormat ?? .json
+        // Log lines would break the live table, so they go to a file.
+        let descriptor = isLive || options.logsToFile ? LogFile.open(options.dataDirectory) : STDERR_FILENO
+        let sink: @Sendable (String) -> Void = { line in
+            Terminal.write(line, to: descriptor)
+            // In the background there is no table to break.
+            if isLive, !Terminal.isInForeground() { Terminal.write(line, to: STDERR_FILENO) }
+        }
+        return Logger(label: "quorate") { label in
+            LineLogHandler(label: label, level: level, format: format, clock: clock, write: sink)
+        }
+    }
+}
+
+/// Plans for the console, by the function that decides.
+private struct Plans: PlanProvider {
+    private let plans: ClusterPlans
+    private let files: SpecFiles
+    private let archives: any Disk
+
+    /// - Parameter archives: Reads by path what is in any backup store.
+    init(
+        _ objects: ObjectReader, _ eyes: LiveEyes, _ files: SpecFiles, _ clock: SystemClock, _ disk: RealDisk,
+        _ options: RunOptions, archives: any Disk
+    ) {
+        self.files = files
+        self.archives = archives
+        self.plans = ClusterPlans(
+            objects: objects, eyes: eyes, clock: clock, baseDirectory: options.baseDirectory,
+            zones: { Zones(disk: disk).rules($0) })
+    }
+
+    func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec?) async throws -> Plan {
+        let cluster = proposed == nil ? await self.files.noting(cluster) : cluster
+        return try await self.plans.plan(for: cluster, proposed: proposed)
+    }
+
+    func catchUp() async { await self.files.catchUp() }
+    func refusal(of cluster: ResourceIdentity) async -> String? { await self.files.refusal(of: cluster) }
+    func backups(of cluster: EtcdCluster) async throws -> BackupReport {
+        try await self.plans.backups(of: cluster, disk: self.archives)
+    }
+}
+
+/// Work that is cancelled when the program is told to stop, and waited for.
+private struct UntilShutdown: Service {
+    let body: @Sendable () async -> Void
+
+    func run() async throws {
+        await cancelWhenGracefulShutdown { await self.body() }
+    }
+}
+
+/// The live table on standard output, drawn twice a second while the program is in the foreground.
+private final class LiveScreen: Sendable {
+    private let client: any StoreClient
+    private let clock: SystemClock
+    private let screen = Mutex(Screen())
+
+    init(client: any StoreClient, clock: SystemClock) {
+        self.client = client
+        self.clock = clock
+    }
+
+    func run() async {
+        await withTaskGroup { group in
+            group.addTask {
+                // After Ctrl-Z and `fg` the shell's lines stand below the table: the next one begins after them.
+                for await _ in await UnixSignalsSequence(trapping: .sigcont) { self.screen.withLock { $0 = Screen() } }
+            }
+            await self.draw()
+            group.cancelAll()
+        }
+    }
+
+    private func draw() async {
+        let objects = ObjectStore(self.client)
+        while !Task.isCancelled {
+            if Terminal.isInForeground() {
+                let clusters = (try? await objects.list(EtcdCluster.self).items) ?? []
+                let terminal = Terminal.standardOutput()
+                let lines = LiveTable.lines(
+                    clusters, now: self.clock.now(), style: terminal.style, width: terminal.width, height: terminal.height)
+                // It may have been put into the background while it asked.
+                if Terminal.isInForeground() { Terminal.write(self.screen.withLock { $0.redraw(lines) }, to: STDOUT_FILENO) }
+            } else {
+                self.screen.withLock { $0 = Screen() }
+            }
+            try? await self.clock.sleep(for: .milliseconds(500))
+        }
+    }
+}
+
+/// The log of a controller that draws a table.
+private enum LogFile {
+    /// - Returns: The open file's descriptor; -1, to which writes are dropped, when it cannot be opened.
+    static func open(_ directory: String) -> Int32 {
+        try? RealDisk().makeDirectory(directory)
+        return unsafe Glibc.open("\(directory)/controller.log", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+    }
+}
+
+extension RunOptions {
+    /// Where relative paths of specs start. In a pod nothing can be written but the data.
+    fileprivate var baseDirectory: String {
+        self.kubernetes == nil ? ProcessEnvironment.currentDirectory : absolutePath(self.dataDirectory)
+    }
+}

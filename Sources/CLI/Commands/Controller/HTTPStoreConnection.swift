@@ -1,0 +1,78 @@
+internal import AsyncHTTPClient
+internal import Backups
+internal import Certificates
+internal import Glibc
+internal import HTTPClients
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOPosix
+internal import NIOSSL
+internal import S3
+
+/// Reaches stores over the network.
+struct HTTPStoreConnection: StoreConnection {
+    /// One for the program, never shut down: what belongs to one store travels with each request.
+    private static let http = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
+        $0.httpVersion = .http1Only
+        // Stores close connections that are idle, and a request on such a one is lost.
+        $0.connectionPool.idleTimeout = .seconds(5)
+    }
+
+    func send(_ call: StoreCall) throws(StoreSilence) -> StoreReply {
+        do {
+            var tls = TLSConfiguration.makeClientConfiguration()
+            tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
+            if let authorities = call.authorities {
+                tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(authorities))]
+            }
+            let request = try HTTPClient.Request(
+                url: call.url, method: HTTPMethod(rawValue: call.method),
+                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: call.body.map(Self.stream),
+                tlsConfiguration: tls)
+            let reader = ResponseAccumulator(request: request, maxBodySize: call.mostBytes)
+            let deadline = NIODeadline.now() + TimeAmount(call.limit)
+            let response = try Self.http.execute(request: request, delegate: reader, deadline: deadline).wait()
+            let headers = response.headers.map { ($0.name.lowercased(), $0.value) }
+            return StoreReply(
+                status: Int(response.status.code), headers: Dictionary(headers) { first, _ in first },
+                body: response.body.map { Array($0.readableBytesView) } ?? [])
+        } catch {
+            throw StoreSilence(Self.reason(error, call.limit))
+        }
+    }
+
+    /// Copies a body piece by piece, as the connection takes it: at once, parts of uploads would be in memory twice.
+    private static func stream(_ body: [UInt8]) -> HTTPClient.Body {
+        @Sendable func write(from start: Int, _ writer: HTTPClient.Body.StreamWriter) -> EventLoopFuture<Void> {
+            let piece = body[start...].prefix(1 << 20)
+            let (end, written) = (piece.endIndex, writer.write(.byteBuffer(ByteBuffer(bytes: piece))))
+            guard end < body.count else { return written }
+            // Through the loop, so that a connection that is full is heard before the next.
+            return written.flatMapWithEventLoop { _, loop in loop.flatSubmit { write(from: end, writer) } }
+        }
+        return .stream(contentLength: Int64(body.count)) { write(from: 0, $0) }
+    }
+
+    private static func reason(_ error: any Error, _ limit: Duration) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            return error.connectionErrors.first.map { Self.reason($0.error, limit) } ?? "its name is unknown"
+        case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
+        case let error as HTTPClientError where error == .deadlineExceeded: return "not within \(limit)"
+        case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
+        case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
+        case is ResponseAccumulator.ResponseTooBigError: return "it sends more than was asked for"
+        default:
+            let text = "\(error)"
+            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
+            return "no trusted authority has signed its certificate; name the authority in caFile"
+        }
+    }
+}
+
+extension S3Files {
+    /// The files of a bucket, over the network.
+    convenience init(_ place: S3Place, environment: [String: String]) throws(BackupError) {
+        try self.init(place, environment: environment, over: HTTPStoreConnection())
+    }
+}

@@ -1,0 +1,45 @@
+internal import ControllerRuntime
+internal import Operator
+internal import Platform
+
+/// Why the controller is not ready.
+struct Obstacle: Hashable {
+    /// For strangers: it quotes nothing.
+    var summary: String
+    var detail: String
+
+    init(_ summary: String, detail: String? = nil) {
+        self.summary = summary
+        self.detail = detail ?? summary
+    }
+
+    /// After so long without news the controller is not ready. A watch that ends begins anew within seconds.
+    static let longestLag: Duration = .seconds(15)
+
+    /// - Parameters:
+    ///   - holdsLease: Of an operator in Kubernetes; nil elsewhere.
+    ///   - isAlone: Whether no other controller can lead. Where one can, those that wait for their turn are ready.
+    static func all(
+        holdsLease: Bool?, storeProblem: StoreProblem?, isAlone: Bool, standing: ClusterController.Standing
+    ) -> [Obstacle] {
+        // Its store is closed until then, and it cannot lead.
+        if holdsLease == false { return [Obstacle("the operator does not hold the lease yet")] }
+        var obstacles: [Obstacle] = []
+        if let storeProblem {
+            obstacles.append(
+                Obstacle(
+                    "the controller's store takes no changes: \(storeProblem.reason)",
+                    detail: "the controller's store: \(storeProblem)"))
+        }
+        switch standing {
+        case .leads: break
+        case .waits: if isAlone { obstacles.append(Obstacle("the controller does not lead yet")) }
+        case .reads: obstacles.append(Obstacle("the controller has not read all clusters yet"))
+        case .lags(let lag):
+            guard lag > Self.longestLag else { break }
+            obstacles.append(
+                Obstacle("the controller has not heard of changes to clusters for \(lag.components.seconds) seconds"))
+        }
+        return obstacles
+    }
+}

@@ -1,0 +1,115 @@
+internal import Backups
+internal import Platform
+internal import Rendering
+internal import S3
+internal import Synchronization
+internal import WALArchive
+
+/// The backup stores that this program has open: one client for each.
+final class OpenStores: BackupStores {
+    static let shared = OpenStores()
+
+    private struct State {
+        var files: [BackupPlace: any BackupFiles] = [:]
+        /// The buckets of specs, by what URIs in them begin with.
+        var buckets: [String: S3Place] = [:]
+    }
+
+    typealias Open = @Sendable (BackupPlace) throws(BackupError) -> any BackupFiles
+
+    private let open: Open
+    private let state = Mutex(State())
+
+    init(open: @escaping Open = OpenStores.open) {
+        self.open = open
+    }
+
+    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
+        if case .s3(let bucket) = place { self.state.withLock { $0.buckets[bucket.uri] = bucket } }
+        return try self.client(of: place)
+    }
+
+    func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        let buckets = self.state.withLock { $0.buckets }
+        let known = buckets.keys.filter { uri == $0 || uri.hasPrefix("\($0)/") }.max { $0.utf8.count < $1.utf8.count }
+        if let known, let place = buckets[known] {
+            return (try self.client(of: .s3(place)), String(uri.dropFirst(known.count + 1)))
+        }
+        let parts = uri.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+        guard parts.count >= 3, parts[0] == "s3:", parts[1].isEmpty, !parts[2].isEmpty else {
+            throw BackupError(.refused, "\(uri): expected s3://BUCKET/NAME")
+        }
+        // Another part of a bucket that a spec names is reached in the same way, but not with one namespace's keys.
+        let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {
+            $0.bucket == parts[2] && $0.credentialsSecret == nil
+        }
+        var place = same ?? S3Place(bucket: String(parts[2]))
+        place.prefix = ""
+        return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
+    }
+
+    func reading(bucketOf place: S3Place) -> any BackupStores { OneBucket(stores: self, place: place) }
+
+    fileprivate func client(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
+        if let files = self.state.withLock({ $0.files[place] }) { return files }
+        var files = try self.open(place)
+        // In a bucket the open end of an archive is in pieces.
+        if place.isInBucket { files = PiecedFiles(files, readsAtOnce: 8) }
+        return self.state.withLock { state in
+            // Somebody else may have been quicker.
+            if let first = state.files[place] { return first }
+            state.files[place] = files
+            return files
+        }
+    }
+
+    /// The disk, on which the files of all stores can be read by path.
+    /// - Parameter scratch: A directory for what was fetched.
+    func disk(over disk: any Disk, scratch: String) -> any Disk {
+        BackupDisk(disk, stores: self, scratch: scratch)
+    }
+
+    private static let open: Open = { place throws(BackupError) in
+        switch place {
+        case .directory(let path): DirectoryFiles(path: path, disk: RealDisk())
+        case .s3(let bucket):
+            try S3Files(
+                bucket, environment: OpenStores.environment, over: HTTPStoreConnection(),
+                readSecret: OpenStores.readSecret.withLock(\.self))
+        }
+    }
+
+    /// Set by an operator before it opens a store.
+    static let readSecret = Mutex<S3Files.ReadSecret?>(nil)
+
+    /// The endpoint that the environment gives buckets without one; empty for AWS.
+    static var defaultEndpoint: String {
+        ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].compactMap { self.environment[$0] }.first { !$0.isEmpty } ?? ""
+    }
+
+    /// What clients of buckets look for in the environment.
+    private static var environment: [String: String] {
+        let names = [
+            "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE",
+            "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "HOME",
+        ]
+        return names.reduce(into: [:]) { $0[$1] = ProcessEnvironment.variable($1) }
+    }
+}
+
+/// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.
+private struct OneBucket: BackupStores {
+    let stores: OpenStores
+    let place: S3Place
+
+    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
+
+    func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        var whole = self.place
+        whole.prefix = ""
+        guard let place = [self.place, whole].first(where: { "\(uri)/".hasPrefix("\($0.uri)/") }) else {
+            return try self.stores.files(at: uri)
+        }
+        return (try self.stores.client(of: .s3(place)), String(uri.dropFirst(place.uri.count + 1)))
+    }
+}

@@ -1,0 +1,51 @@
+internal import Domain
+internal import Platform
+internal import Resources
+internal import YAML
+
+/// Clusters as the dashboard's page gets them: each has its ``EtcdCluster/troubles`` beside its status, so that the page ranks
+/// nothing by itself.
+enum RankedClusters {
+    /// The answer to a list of clusters.
+    static func list(_ answer: [UInt8]) throws(CommandError) -> [UInt8] {
+        let list = try Codec.node(answer)
+        guard var document = list.mapping, let items = document["items"]?.sequence else { return answer }
+        document["items"] = .sequence(items.map(self.ranked))
+        return Node.mapping(document).json()
+    }
+
+    /// One line of a watch. What tells of no cluster that is there stays as it is.
+    static func change(_ line: [UInt8]) throws(CommandError) -> [UInt8] {
+        let change = try Codec.node(line)
+        guard var document = change.mapping, ["ADDED", "MODIFIED"].contains(document["type"]?.string),
+            let object = document["object"]
+        else { return line }
+        document["object"] = self.ranked(object)
+        return Node.mapping(document).json()
+    }
+
+    private static func ranked(_ object: Node) -> Node {
+        guard var document = object.mapping else { return object }
+        document["troubles"] = .sequence(self.troubles(of: object).map(self.node))
+        return .mapping(document)
+    }
+
+    private static func troubles(of object: Node) -> [Trouble] {
+        do throws(CommandError) {
+            let cluster: EtcdCluster = try Codec.read(object)
+            return cluster.troubles
+        } catch {
+            // The others are shown all the same.
+            return [Trouble(what: "Cannot be judged", message: error.message, remedy: "", urgency: 0, isGrave: false)]
+        }
+    }
+
+    private static func node(_ trouble: Trouble) -> Node {
+        var node: Mapping = [
+            "what": .string(trouble.what), "message": .string(trouble.message), "remedy": .string(trouble.remedy),
+            "urgency": .int(trouble.urgency), "isGrave": .bool(trouble.isGrave),
+        ]
+        if let begins = trouble.begins { node["begins"] = .string(begins.rfc3339) }
+        return .mapping(node)
+    }
+}

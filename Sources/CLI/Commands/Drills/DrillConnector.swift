@@ -1,0 +1,65 @@
+internal import Certificates
+internal import ClusterState
+internal import Domain
+internal import EtcdAPI
+internal import Operator
+internal import Platform
+internal import Resources
+internal import Synchronization
+
+/// Connects a drill's clients, with a certificate where the cluster speaks TLS.
+final class DrillConnector: EtcdConnector {
+    private struct Known: Sendable {
+        var credentials: ClientCredentials
+        /// The certificate is renewed long before it ends.
+        var renewAt: Timestamp
+    }
+
+    private let base: any EtcdConnector
+    private let known = Mutex<Known?>(nil)
+    private let pair = KeyPair()
+
+    init(_ base: any EtcdConnector) { self.base = base }
+
+    func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
+        self.base.connect(to: endpoints, timeout: timeout, as: credentials ?? self.known.withLock { $0?.credentials })
+    }
+
+    func close() async { await self.base.close() }
+
+    /// Sees to it that members let the drill's clients in.
+    func prepare(for cluster: EtcdCluster, _ client: ControllerClient, now: Timestamp) async throws {
+        let user = try Self.login(for: cluster)
+        guard let tls = cluster.spec.tls, cluster.status.tls?.authorities.isEmpty == false || tls.client != nil else {
+            guard let user else { return }
+            let login = ClientCredentials(certificate: nil, key: nil, authorities: nil, user: user)
+            return self.known.withLock { $0 = Known(credentials: login, renewAt: now) }
+        }
+        guard self.known.withLock({ $0.map { $0.renewAt <= now } ?? true }) else { return }
+        var fresh: ClientCredentials
+        if let files = tls.client {
+            func text(_ path: String) throws(CommandError) -> String {
+                String(decoding: try InputFile.read(path), as: UTF8.self)
+            }
+            fresh = ClientCredentials(
+                certificate: try text(files.certFile), key: try text(files.keyFile),
+                authorities: try files.caFile.map { path throws(CommandError) in try text(path) })
+        } else {
+            let issued = try await client.certify("drill", publicKey: self.pair.publicKey, for: cluster.metadata.name)
+            fresh = ClientCredentials(
+                certificate: issued.certificate, key: self.pair.privateKey, authorities: issued.authorities)
+        }
+        fresh.user = user
+        let known = Known(credentials: fresh, renewAt: now + tls.certificateLifetime / 2)
+        self.known.withLock { $0 = known }
+    }
+
+    /// A drill's clients come as root, who may write its keys.
+    private static func login(for cluster: EtcdCluster) throws -> UserLogin? {
+        let places = Places(cluster)
+        let file = cluster.spec.auth.map { places.rootPasswordFile($0) } ?? places.adopted?.passwordFile
+        guard let path = file else { return nil }
+        let password = try RootPasswords.read(InputFile.read(path), from: path)
+        return UserLogin(name: "root", password: password, cluster: cluster.storeKey)
+    }
+}

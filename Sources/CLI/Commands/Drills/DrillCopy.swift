@@ -1,0 +1,141 @@
+internal import APIServer
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Drills
+internal import EtcdClient
+internal import Operator
+internal import Platform
+internal import Rendering
+internal import Resources
+
+/// Holds drills on copies of clusters: in a directory of its own, with a controller of its own.
+enum DrillCopy {
+    /// Where a copy's data comes from.
+    private struct Source {
+        var uri: String?
+        /// In words.
+        var text: String
+        var sizeBytes: Int64 = 0
+    }
+
+    /// - Parameter note: Receives progress, line by line.
+    static func hold(
+        _ order: DrillOrder, server: ServerOptions, disk: RealDisk, note: @escaping @Sendable (String) -> Void
+    ) async throws -> DrillReport {
+        let (cluster, source) = try await self.original(order, server, disk)
+        let directory = try DrillDirectory.make(on: disk)
+        do {
+            let (copy, notes) = cluster.copy(
+                forDrill: order.spec, in: directory.path, from: source.uri, resolve: { absolutePath($0) })
+            try self.requireSpace(for: source.sizeBytes, cluster.spec.replicas, in: directory.path)
+            note("A copy of \(cluster.metadata.name) is made in \(directory.path). \(source.text)\n")
+            try ControllerStage.write(copy, to: directory.spec, disk)
+            var report = try await self.withController(in: directory) {
+                try await self.drill(order, directory, source.text, disk, note)
+            }
+            report.notes = notes + report.notes
+            do {
+                try directory.remove(on: disk)
+            } catch {
+                note("\(directory.path) could not be removed, and the next drill tries again: \(error)\n")
+            }
+            return report
+        } catch {
+            try? directory.remove(on: disk)
+            throw error
+        }
+    }
+
+    /// Refuses where the copy could fill the disk, which may be that of members that people use.
+    private static func requireSpace(for snapshot: Int64, _ replicas: Int, in path: String) throws(CommandError) {
+        // Each member has the snapshot, its log, and what a drill adds to both; a scale-up adds two members.
+        let need = Int64(replicas + 2) * (snapshot * 4 + 128 << 20)
+        guard let free = freeBytes(at: path), free < need else { return }
+        throw CommandError(
+            .unsafe,
+            "\(path) has \(Human.bytes(free)) free, and the copy may need \(Human.bytes(need)); TMPDIR names another place")
+    }
+
+    private static func drill(
+        _ order: DrillOrder, _ directory: DrillDirectory, _ source: String, _ disk: RealDisk,
+        _ note: @escaping @Sendable (String) -> Void
+    ) async throws -> DrillReport {
+        let clock = SystemClock()
+        let members = DrillConnector(GRPCConnector())
+        return try await ControllerClient.with(ServerAddress(directory.socket)) { client in
+            let stage = ControllerStage(
+                client: client, name: order.spec.clusterRef, clock: clock, disk: disk, members: members, directory: directory)
+            let seed = UInt64(truncatingIfNeeded: clock.now().nanoseconds)
+            let drill = Drill(order.spec, on: stage, isCopy: true, clock: clock, seed: seed) { note(DrillView.line($0)) }
+            do {
+                let report = try await drill.run(source: source)
+                await members.close()
+                return report
+            } catch {
+                await members.close()
+                throw error
+            }
+        }
+    }
+
+    /// Runs a controller on the copy's spec beside `body`. When the controller ends first, as after Ctrl-C, so does `body`.
+    private static func withController(
+        in directory: DrillDirectory, _ body: @escaping @Sendable () async throws -> DrillReport
+    ) async throws -> DrillReport {
+        let listen: ListenAddress
+        do throws(ListenError) { listen = try ListenAddress(directory.socket) } catch {
+            throw CommandError(.failed, "\(error)")
+        }
+        let options = RunOptions(
+            specs: [directory.spec], dataDirectory: directory.controller,
+            keyFile: "\(directory.controller)/secrets.key", listen: listen, store: [], logFormat: .json,
+            logLevel: "info", logsToFile: true)
+        return try await withThrowingTaskGroup(of: DrillReport?.self) { group in
+            group.addTask {
+                try await Controller.run(options)
+                return nil
+            }
+            group.addTask { try await body() }
+            defer { group.cancelAll() }
+            guard let report = try await group.next() ?? nil else {
+                throw CommandError(.failed, "the drill was ended; its copy is removed")
+            }
+            return report
+        }
+    }
+
+    // MARK: The original
+
+    private static func original(
+        _ order: DrillOrder, _ server: ServerOptions, _ disk: RealDisk
+    ) async throws -> (EtcdCluster, Source) {
+        if let cluster = order.cluster { return (cluster, try await self.newestSnapshot(of: cluster, disk)) }
+        let cluster = try await ControllerClient.with(server.address()) { client in
+            try await client.get(EtcdCluster.self, order.spec.clusterRef)
+        }
+        // The copy's controller reads the snapshot with what the spec says of its bucket.
+        if Places(cluster).backups.isInBucket { _ = try OpenStores.shared.files(of: Places(cluster).backups) }
+        let newest = cluster.status.backup.lastSnapshot
+        return (cluster, self.source(newest.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) }))
+    }
+
+    /// In the store that the spec names, as seen from here.
+    private static func newestSnapshot(of cluster: EtcdCluster, _ disk: RealDisk) async throws -> Source {
+        let name = cluster.metadata.name
+        let stores = OpenStores.shared
+        let everywhere = stores.disk(over: disk, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
+        let all = SnapshotStores(buckets: stores, disk: everywhere)
+        let listing = try await all.open(Places(cluster, base: absolutePath(".")).backups).list()
+        let newest = listing.snapshots.last { $0.labels.cluster == name }
+        return self.source(newest.map { ($0.uri, $0.contents.reached, $0.labels.takenAt, $0.sizeBytes) })
+    }
+
+    private static func source(
+        _ snapshot: (uri: String, revision: Int64, takenAt: Timestamp, sizeBytes: Int64)?
+    ) -> Source {
+        guard let snapshot else { return Source(uri: nil, text: "There is no snapshot of it, so the copy begins empty.") }
+        let text = "It begins with revision \(snapshot.revision), from the snapshot of \(snapshot.takenAt): \(snapshot.uri)"
+        return Source(uri: snapshot.uri, text: text, sizeBytes: snapshot.sizeBytes)
+    }
+}

@@ -1,0 +1,92 @@
+internal import Drills
+internal import Platform
+internal import Resources
+
+/// What a controller keeps of a drill: an object for each run, and the result in the one that has the schedule.
+struct DrillRecord: Sendable {
+    private let server: ServerAddress
+    private let name: String
+    /// The drill with the schedule that this run is of.
+    private let template: String?
+
+    /// - Returns: Nil where no controller knows the cluster: then there is nobody to tell.
+    static func begin(_ spec: EtcdDrillSpec, template: String?, server: ServerAddress, at now: Timestamp) async -> DrillRecord?
+    {
+        try? await ControllerClient.with(server) { client in
+            _ = try await client.get(EtcdCluster.self, spec.clusterRef)
+            var spec = spec
+            spec.schedule = nil
+            spec.timeZone = nil
+            spec.suspend = false
+            let run = try await client.create(
+                EtcdDrill(metadata: ObjectMeta(name: ""), spec: spec), for: template ?? spec.clusterRef, at: now)
+            let record = DrillRecord(server: server, name: run.metadata.name, template: template)
+            try await record.update(client) { status in
+                status.phase = .running
+                status.startedAt = now
+                status.message = "It is running."
+                status.results = []
+                status.report = nil
+                status.completedAt = nil
+            }
+            return record
+        }
+    }
+
+    func end(_ report: DrillReport, page: String, at now: Timestamp) async {
+        await self.end(at: now) { status in
+            status.phase = report.isPassed ? .passed : .failed
+            status.message = report.sentence
+            status.results = report.steps.map(\.result)
+            status.report = page
+        }
+    }
+
+    /// Forgets a drill that was refused; one with a schedule says so.
+    func remove(_ reason: String, at now: Timestamp) async {
+        guard self.template == nil else { return await self.fail(reason, at: now) }
+        try? await ControllerClient.with(self.server) { try await $0.delete($0.get(EtcdDrill.self, self.name)) }
+    }
+
+    /// Ends a drill that could not be held.
+    func fail(_ reason: String, at now: Timestamp) async {
+        await self.end(at: now) { ($0.phase, $0.message) = (.failed, reason) }
+    }
+
+    private func end(at now: Timestamp, _ change: @escaping @Sendable (inout EtcdDrillStatus) -> Void) async {
+        try? await ControllerClient.with(self.server) { client in
+            try await self.update(client) { status in
+                status.completedAt = now
+                change(&status)
+            }
+        }
+    }
+
+    private func update(_ client: ControllerClient, _ change: (inout EtcdDrillStatus) -> Void) async throws {
+        for name in [self.name, self.template].compactMap(\.self) {
+            while true {
+                var drill = try await client.get(EtcdDrill.self, name)
+                change(&drill.status)
+                do {
+                    _ = try await client.replaceStatus(drill)
+                    break
+                } catch let error as RefusedRequest where error.code == 409 {
+                    // The controller wrote the next scheduled time meanwhile.
+                }
+            }
+        }
+    }
+}
+
+extension DrillStepReport {
+    fileprivate var result: DrillResult {
+        DrillResult(
+            scenario: self.scenario, isPassed: self.isPassed, unavailable: max(self.withoutWrites, self.withoutReads).rounded,
+            recovery: self.recovery?.rounded, lostWrites: self.lostWrites)
+    }
+}
+
+extension Duration {
+    /// To the millisecond.
+    fileprivate var rounded: Duration { .milliseconds(self.nanoseconds / 1_000_000) }
+}

@@ -1,0 +1,169 @@
+internal import Adoption
+public import ArgumentParser
+internal import Certificates
+internal import ClusterState
+public import Domain
+internal import EtcdAPI
+internal import Platform
+internal import Resources
+internal import YAML
+
+/// Where the new members of an adopted cluster run, and what runs them.
+struct AdoptPlaceOptions: ParsableArguments {
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The controller's machine, at the address by which the old members reach it.",
+            valueName: "address"))
+    var address: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Machines that joined: all, or names with commas between them.", valueName: "names"))
+    var machines: String?
+
+    @Option(name: .long, help: "native or etcd; by default native, if it supports the cluster's release.")
+    var engine: EngineType?
+
+    var place: AdoptionWish.Place? {
+        if let address { return .address(address) }
+        return self.machines.map { .machines($0 == "all" ? [] : $0.split(separator: ",").map(String.init)) }
+    }
+
+    func validate() throws {
+        guard self.address == nil || self.machines == nil else {
+            throw ValidationError("New members run on the controller's machine or on others: --address or --machines.")
+        }
+        guard self.address?.isEmpty != true, self.machines?.isEmpty != true else {
+            throw ValidationError("--address takes an address; --machines takes names, or all.")
+        }
+    }
+}
+
+/// How the members of the etcd cluster are asked, with the flags that etcdctl has.
+struct AdoptAccessOptions: ParsableArguments {
+    @Option(
+        name: .long, help: ArgumentHelp("The authority that issued its members' certificates.", valueName: "file"),
+        completion: .file())
+    var cacert: String?
+
+    @Option(
+        name: .long, help: ArgumentHelp("The certificate to show its members.", valueName: "file"), completion: .file())
+    var cert: String?
+
+    @Option(
+        name: .long, help: ArgumentHelp("Its key; by default in the certificate's file.", valueName: "file"),
+        completion: .file())
+    var key: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The key of the members' certificate authority, to issue certificates to new members.", valueName: "file"),
+        completion: .file())
+    var authorityKey: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("That authority's certificate, where it is not --cacert.", valueName: "file"), completion: .file())
+    var authorityCert: String?
+
+    @Option(name: .long, help: ArgumentHelp("The user, if it asks for one: root.", valueName: "name"))
+    var user: String?
+
+    @Option(name: .long, help: ArgumentHelp("The file with root's password.", valueName: "file"), completion: .file())
+    var passwordFile: String?
+
+    func validate() throws {
+        guard self.user == nil || self.user == "root" else {
+            throw ValidationError("Only etcd's user root may change members: --user root --password-file FILE.")
+        }
+        guard self.user == nil || self.passwordFile != nil else {
+            throw ValidationError("The controller needs root's password too: put it into a file, and name --password-file.")
+        }
+        guard self.authorityKey != nil || self.authorityCert == nil else {
+            throw ValidationError(
+                "--authority-cert needs --authority-key: that authority issues the new members' certificates.")
+        }
+        guard self.authorityKey == nil || self.authorityCert != nil || self.cacert != nil else {
+            throw ValidationError("--authority-key needs the authority's certificate: --cacert, or --authority-cert.")
+        }
+        guard self.key == nil || self.cert != nil else {
+            throw ValidationError("--key needs --cert: the certificate that the key belongs to.")
+        }
+    }
+
+    /// For connections of the command.
+    var files: TLSFiles? {
+        guard self.cacert != nil || self.cert != nil else { return nil }
+        return TLSFiles(certificate: self.cert, key: self.key ?? self.cert, authorities: self.cacert)
+    }
+
+    /// For the controller, which may run elsewhere on this machine.
+    var client: CertificateFiles? {
+        self.cert.map { cert in
+            CertificateFiles(
+                certFile: absolutePath(cert), keyFile: absolutePath(self.key ?? cert),
+                caFile: self.cacert.map { absolutePath($0) })
+        }
+    }
+
+    var authority: CertificateFiles? {
+        guard let key = self.authorityKey, let cert = self.authorityCert ?? self.cacert else { return nil }
+        return CertificateFiles(certFile: absolutePath(cert), keyFile: absolutePath(key), caFile: nil)
+    }
+
+    func login(of cluster: String) throws(CommandError) -> UserLogin? {
+        guard let path = self.passwordFile else { return nil }
+        let bytes = try InputFile.read(path)
+        do throws(ActionError) {
+            return UserLogin(name: "root", password: try RootPasswords.read(bytes, from: path), cluster: cluster)
+        } catch { throw CommandError(.usage, error.message) }
+    }
+}
+
+/// How the controller is found, where `--cacert`, `--cert` and `--key` are for somebody else.
+struct AdoptServerOptions: ParsableArguments {
+    @Option(name: [.short, .long], help: ArgumentHelp("The cluster's namespace.", valueName: "name"))
+    var namespace: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The controller's address; with TLS, the command uses the files in QUORATE_CACERT, QUORATE_CERT and QUORATE_KEY.",
+            valueName: "address"))
+    var server: String?
+
+    func validate() throws {
+        if let namespace, namespace.isEmpty || namespace.contains("/") {
+            throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
+        }
+    }
+
+    var options: ServerOptions {
+        var options = ServerOptions()
+        options.namespace = self.namespace
+        options.server = self.server
+        options.kubernetes = false
+        options.cacert = nil
+        options.cert = nil
+        options.key = nil
+        options.operatorNamespace = nil
+        var kubeconfig = KubeconfigOptions()
+        kubeconfig.kubeconfig = nil
+        kubeconfig.context = nil
+        options.kubeconfig = kubeconfig
+        return options
+    }
+}
+
+/// The command line spells engines in lower case.
+extension EngineType: ExpressibleByArgument {
+    public init?(argument: String) {
+        guard let type = Self.allCases.first(where: { $0.rawValue.lowercased() == argument.lowercased() }) else { return nil }
+        self = type
+    }
+
+    public static var allValueStrings: [String] { Self.allCases.map { $0.rawValue.lowercased() } }
+}

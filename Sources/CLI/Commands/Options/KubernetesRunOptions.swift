@@ -1,0 +1,91 @@
+internal import APIServer
+internal import ArgumentParser
+internal import Certificates
+internal import KubernetesOperator
+internal import Operator
+internal import Platform
+internal import Rendering
+
+/// `quorate run --kubernetes`.
+struct KubernetesRunOptions: ParsableArguments {
+    @Flag(
+        name: .long,
+        help: ArgumentHelp(
+            "Look after the clusters of Kubernetes, and keep the state there.",
+            discussion: """
+                In a pod by its service account, elsewhere by a kubeconfig. Specs are objects of Kubernetes then, and members \
+                run in pods. What is in --data-dir may be gone at each start.
+                """))
+    var kubernetes = false
+
+    @OptionGroup var kubeconfig: KubeconfigOptions
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: look after this namespace alone, and keep the state there; by default all namespaces.",
+            valueName: "name"))
+    var namespace: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: let a namespace, or * for all, use a backup store or path that is not its own, such as "
+                + "staging=s3://backups/production.", valueName: "namespace=location"))
+    var allowLocation: [String] = []
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("With --kubernetes: manage only this namespace; may be given several times.", valueName: "name"))
+    var watchNamespace: [String] = []
+
+    var isGiven: Bool { self.kubernetes }
+
+    /// - Parameters:
+    ///   - specs: Of the command line.
+    ///   - store: What `--store` was given.
+    func check(specs: [String], store: String?) throws(ValidationError) {
+        if !self.watchNamespace.isEmpty, !self.kubernetes || self.namespace != nil {
+            throw ValidationError("--watch-namespace needs --kubernetes, and cannot be combined with --namespace.")
+        }
+        if let wrong = self.allowLocation.first(where: { !self.kubernetes || LocationPolicy.Grant($0) == nil }) {
+            throw ValidationError(
+                "--allow-location \(wrong): expected NAMESPACE=s3://BUCKET/PREFIX or NAMESPACE=/PATH, with --kubernetes.")
+        }
+        guard self.kubernetes else {
+            guard self.kubeconfig.words.isEmpty, self.namespace == nil else {
+                throw ValidationError("--kubeconfig, --context and --namespace are for --kubernetes: add it.")
+            }
+            return
+        }
+        if let spec = specs.first {
+            throw ValidationError(
+                "With --kubernetes specs are objects of Kubernetes, and no files are followed. Leave out \(spec), and type:  "
+                    + "kubectl apply -f \(spec)")
+        }
+        guard store == nil else {
+            throw ValidationError("--kubernetes keeps the state in Kubernetes: leave out --store, or --kubernetes.")
+        }
+        if let namespace, namespace.isEmpty || namespace.contains("/") {
+            throw ValidationError("--namespace takes the name of a namespace, not \"\(namespace)\".")
+        }
+    }
+
+    /// In a pod the console is behind a service; nil elsewhere, for the address that every controller has.
+    /// - Parameter apiServer: `KUBERNETES_SERVICE_HOST`: pods have addresses of the same kind.
+    func listenAddress(apiServer: String? = ProcessEnvironment.variable("KUBERNETES_SERVICE_HOST")) -> String? {
+        guard self.kubernetes, self.kubeconfig.words.isEmpty, let apiServer, !apiServer.isEmpty else { return nil }
+        return apiServer.contains(":") ? "[::]:7300" : "0.0.0.0:7300"
+    }
+
+    /// - Parameter files: TLS of `listen`: then clients show a certificate, and no key.
+    func run(listen: ListenAddress, files: TLSFiles?, keepsKeyFile: Bool) -> KubernetesRun? {
+        guard self.kubernetes else { return nil }
+        // By itself an address is taken only where it is this machine's alone.
+        let isReachable = files == nil && (try? ListenAddress("\(listen)")) == nil
+        return KubernetesRun(
+            kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
+            keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
+            selected: Set(self.watchNamespace))
+    }
+}

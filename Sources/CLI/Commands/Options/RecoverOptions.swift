@@ -1,0 +1,160 @@
+internal import APIServer
+internal import Agents
+internal import ArgumentParser
+internal import Backups
+internal import ControllerRuntime
+internal import DisasterRecovery
+internal import Domain
+internal import EtcdAPI
+internal import Logging
+internal import Operator
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+/// What `quorate run` has for clusters whose controller lost its memory.
+struct RecoverOptions: ParsableArguments {
+    @Flag(
+        name: .long,
+        help: ArgumentHelp(
+            "Look for clusters whose controller's --data-dir is lost, to take them over.",
+            discussion: """
+                Without --approve they are shown, and nothing is changed. They are looked for where this machine has members, \
+                beside --data-dir, in ./data, on machines that have joined, and in the backup stores of the spec files. To \
+                search other backup stores instead, give --store a directory or s3://BUCKET/PREFIX: a cluster then uses the \
+                store in which it was found. --store also takes a cluster.json, and a copy of a machine's /var/lib/quorate.
+                """))
+    var recover = false
+
+    @Flag(name: .long, help: "With --recover: take them over, and run on.")
+    var approve = false
+
+    @Option(
+        name: .customLong("clusters"),
+        help: ArgumentHelp(
+            "With --recover: only these clusters, by name or uid, with commas between them: orders,shop/carts.",
+            discussion: "The default is all that are found, except those whose controller is still running on this machine.",
+            valueName: "names"))
+    var clusterNames: String?
+
+    @Flag(
+        name: .long,
+        help: ArgumentHelp(
+            "With --recover: give a new certificate authority to clusters whose key file is lost.",
+            discussion: """
+                Members learn to trust it one at a time, and the cluster takes writes all the while. Then clients need new \
+                files, by `quorate certificates client NAME`, before `quorate certificates rotate NAME` changes members over. \
+                If the members are lost too, the restored cluster uses only the new authority.
+                """))
+    var newAuthority = false
+
+    /// Those of `--store` that are backup stores.
+    /// - Parameter stores: What `--store` was given.
+    func backupStores(among stores: [String]) -> [String] {
+        self.recover ? stores.filter { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") } : []
+    }
+
+    func check(isKubernetes: Bool) throws(ValidationError) {
+        guard self.recover || !self.approve && !self.newAuthority && self.clusterNames == nil else {
+            throw ValidationError("--approve, --clusters and --new-authority are for --recover: add it.")
+        }
+        guard !self.recover || !isKubernetes else {
+            throw ValidationError("With --kubernetes nothing is lost with --data-dir: leave out --recover.")
+        }
+    }
+
+    /// - Parameters:
+    ///   - stores: Those among `--store` that are backup stores.
+    ///   - specs: The spec files and directories that the controller was given.
+    func run(dataDirectory: String, stores: [String], specs: [String] = []) throws -> RecoveryRun? {
+        guard self.recover else { return nil }
+        let beside = absolutePath("\(dataDirectory)/..")
+        let directories = stores.filter { BucketKind(uri: $0) == nil }.map { absolutePath($0) }
+        // Where agents have the clusters' members.
+        let clusters = ([beside] + directories).map { "\($0)/clusters" }
+        var places: [BackupPlace] = directories.map { .directory($0) }
+        for uri in stores {
+            guard let kind = BucketKind(uri: uri) else { continue }
+            let parts = uri.dropFirst(kind.uriPrefix.count).split(separator: "/", maxSplits: 1)
+            guard let bucket = parts.first else {
+                throw ValidationError("--store takes \(kind.uriPrefix)BUCKET/PREFIX, not \"\(uri)\"")
+            }
+            let prefix = parts.dropFirst().joined().split(separator: "/").joined(separator: "/")
+            places.append(BackupPlace(kind, bucket: String(bucket), prefix: prefix))
+        }
+        return RecoveryRun(
+            isApproved: self.approve, replacesAuthorities: self.newAuthority,
+            names: (self.clusterNames ?? "").split { $0 == "," || $0 == " " }.map(String.init),
+            directories: [beside, absolutePath("data")] + clusters + directories, stores: places,
+            specs: specs.map { absolutePath($0) }, dataDirectory: absolutePath(dataDirectory))
+    }
+}
+
+/// A start of the controller that begins with clusters that were found.
+struct RecoveryRun: Sendable, Hashable {
+    var isApproved: Bool
+    var replacesAuthorities: Bool
+    /// The clusters that are meant; empty for all.
+    var names: [String]
+    var directories: [String]
+    var stores: [BackupPlace]
+    /// Spec files and directories.
+    var specs: [String]
+    var dataDirectory: String
+
+    /// Shows what is found, and changes nothing.
+    /// - Parameter client: The memory of this controller; nil where it has none yet.
+    func show(_ output: Output, client: (any StoreClient)?, keyFile: String, _ log: Logger) async throws(CommandError) {
+        let found = try await self.with(client, keyFile, log) { (takeover) throws(CommandError) in
+            let found = try await takeover.find()
+            guard let client else { return found }
+            return try await takeover.known(found, to: client)
+        }
+        let key = found.contains { $0.newAuthority != nil } ? ["\(absolutePath(keyFile)) (its key file)"] : []
+        let own = ["\(self.dataDirectory) (its data directory)"] + key
+        output.print(LostCluster.report(found, own: own, approval: "the same command with --approve"))
+    }
+
+    /// - Returns: What was done: a sentence each.
+    func takeOver(into client: any StoreClient, keyFile: String, _ log: Logger) async throws(CommandError) -> [String] {
+        try await self.with(client, keyFile, log) { (takeover) throws(CommandError) in
+            try await takeover.take(try await takeover.find(), into: client)
+        }
+    }
+
+    /// - Parameter client: Knows which machines have joined.
+    private func with<Value>(
+        _ client: (any StoreClient)?, _ keyFile: String, _ log: Logger,
+        _ body: (Takeover) async throws(CommandError) -> Value
+    ) async throws(CommandError) -> Value {
+        let (disk, clock) = (RealDisk(), SystemClock())
+        let processes = Controller.processes(disk, clock)
+        let hosts = client.map { client in
+            // No data is sent from here.
+            Hosts(
+                store: client, issuer: HostAuthority(store: client, keyFile: keyFile, disk: disk, clock: clock),
+                scratch: "\(keyFile).outgoing", disk: disk, clock: clock, log: log)
+        }
+        let runtime: any Runtime = hosts.map { ChosenRuntime(processes: processes, hosts: $0, pods: nil) } ?? processes
+        let takeover = Takeover(
+            directories: self.directories, stores: self.stores, keyFile: keyFile, replacesAuthorities: self.replacesAuthorities,
+            runtime: runtime, buckets: OpenStores.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
+            clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
+            endpoint: OpenStores.defaultEndpoint)
+        let result: Result<Value, CommandError>
+        do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
+        await hosts?.shutdown()
+        return try result.get()
+    }
+
+    /// The clusters in the spec files, and those that wait in this controller to be created.
+    private func specifiedClusters(_ client: (any StoreClient)?, _ disk: RealDisk) async -> [EtcdCluster] {
+        var clusters = SpecFiles.clusters(in: self.specs, disk: disk)
+        if let client, let stored = try? await ObjectStore(client).list(EtcdCluster.self).items {
+            clusters += stored.filter { cluster in
+                cluster.hasNeverStarted && !clusters.contains { $0.storeKey == cluster.storeKey }
+            }
+        }
+        return clusters
+    }
+}

@@ -1,0 +1,101 @@
+internal import ArgumentParser
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Rendering
+
+/// The command.
+struct Quorate: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "quorate",
+        abstract: "Keeps etcd clusters as their YAML specs say: size, snapshots, upkeep, recovery.",
+        discussion: """
+            Start a controller, then look:
+              quorate run examples/orders.yaml --data-dir ./data/.controller
+              quorate get ec
+
+            Connect a client:
+              ETCDCTL_ENDPOINTS=$(quorate endpoints orders) etcdctl put greeting hello
+
+            Ask a controller on another machine:
+              quorate get ec --server https://HOST:7300 --cacert ca.crt --cert client.crt --key client.key
+
+            Exit codes: 0 done, 1 failed, 2 the command line or a file is wrong, 3 refused because it would be unsafe.
+            """,
+        version: "quorate \(Version.number)",
+        groupedSubcommands: [
+            CommandGroup(name: "Controller", subcommands: [Run.self, Validate.self]),
+            CommandGroup(
+                name: "Clusters",
+                subcommands: [
+                    Apply.self, Get.self, Describe.self, Logs.self, Endpoints.self, CertificatesCommand.self, PlanCommand.self,
+                    Dashboard.self, Scale.self, Wait.self, Delete.self, Adopt.self, Release.self, Report.self,
+                ]),
+            CommandGroup(
+                name: "Operations",
+                subcommands: [
+                    Snapshot.self, BackupsCommand.self, Restore.self, DrillCommand.self, Restart.self, Pause.self, Resume.self,
+                ]),
+            CommandGroup(
+                name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
+            CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self]),
+            CommandGroup(
+                name: "Files of etcd, without a controller",
+                subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self, Rehearse.self]),
+            CommandGroup(name: "About", subcommands: [VersionCommand.self, Completions.self]),
+        ])
+}
+
+/// Parses the command line, runs the command, and exits with its status.
+package enum Entry {
+    package static func main() async {
+        if FirstProcess.isThisOne {
+            do throws(FirstProcessError) { exit(try FirstProcess.standFirst()) } catch {
+                Terminal.write("warning: \(error)\n", to: STDERR_FILENO)
+            }
+        }
+        // Before anything is started, which would inherit it.
+        _ = ServiceManager.own
+        // Under the name etcd it stands in for etcd, as for envtest.
+        let isEtcd = CommandLine.arguments.first?.split(separator: "/").last == "etcd"
+        let status = await Self.run((isEtcd ? ["member"] : []) + CommandLine.arguments.dropFirst())
+        exit(status.rawValue)
+    }
+
+    static func run(_ arguments: [String]) async -> CommandStatus {
+        do {
+            var command = try Quorate.parseAsRoot(Habits.parted(Habits.ordered(arguments)))
+            if var command = command as? any AsyncParsableCommand {
+                try await command.run()
+            } else {
+                try command.run()
+            }
+            return .done
+        } catch {
+            let ending = Self.ending(of: error, in: arguments)
+            // A shell asks so while a person types, and shows all that is said in the middle of the line.
+            if arguments.first == "---completion", ending.status != .done { return ending.status }
+            Terminal.write(ending.text, to: ending.status == .done ? STDOUT_FILENO : STDERR_FILENO)
+            return ending.status
+        }
+    }
+
+    /// What to say of an error, and with which status to end.
+    /// - Parameter arguments: The command line, where it is known.
+    static func ending(of error: any Error, in arguments: [String] = []) -> (status: CommandStatus, text: String) {
+        switch error {
+        case let error as CommandError:
+            return (error.status, error.message.isEmpty ? "" : "\(error.isPreview ? "" : "error: ")\(error.message)\n")
+        case let error as RefusedRequest:
+            return (error.commandError.status, "error: \(error.message)\n")
+        case is CancellationError:
+            return (.failed, "")
+        default:
+            // Help and the version are errors to the parser too, and end well; what else it finds is a wrong command line.
+            let code = Quorate.exitCode(for: error)
+            let text = code == .validationFailure ? WrongLine.text(of: error, in: arguments) : Quorate.fullMessage(for: error)
+            let status: CommandStatus = code.isSuccess ? .done : code == .validationFailure ? .usage : .failed
+            return (status, text.isEmpty ? "" : "\(text)\n")
+        }
+    }
+}

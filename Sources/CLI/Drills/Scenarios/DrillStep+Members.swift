@@ -1,0 +1,87 @@
+internal import Platform
+internal import Resources
+
+extension DrillStep {
+    /// - Parameter difference: Members to add, or to take away; one stays.
+    func scale(by difference: Int) async throws -> Course {
+        let before = self.cluster.spec.replicas
+        let after = min(9, max(1, before + difference))
+        guard after != before else {
+            throw DrillError(
+                .refused,
+                "\(self.scenario.rawValue) needs a cluster of \(difference > 0 ? "fewer than 9 members" : "2 members or more")"
+                    + "; \(self.cluster.metadata.name) has \(before)")
+        }
+        let summary = "The spec goes from \(before) to \(after) members."
+        let done: (start: Duration, recovery: Duration?)
+        do {
+            done = try await self.scale(to: after, summary)
+        } catch {
+            // The drill was ended: that must not end the way back.
+            if !self.isCopy { try? await Task { try await self.stage.change { $0.replicas = before } }.value }
+            throw error
+        }
+        // On a copy the next step goes on from here.
+        if !self.isCopy { _ = try await self.scale(to: before, "The spec goes back to \(before) members.") }
+        return Course(summary: summary, start: done.start, recovery: done.recovery)
+    }
+
+    private func scale(to replicas: Int, _ text: String) async throws -> (start: Duration, recovery: Duration?) {
+        try await self.disturb(.change, text) {
+            try await self.stage.change { $0.replicas = replicas }
+        } until: {
+            $0.spec.replicas == replicas
+        }
+    }
+
+    func loseLeader() async throws -> Course {
+        guard let leader = self.leaderFirst.first else { throw self.noMembers }
+        let summary = "\(leader.name), which leads, is killed."
+        let done = try await self.kill([leader], summary)
+        return Course(summary: summary, start: done.start, recovery: done.recovery)
+    }
+
+    /// All at once first: what a member answered for and did not write is then nowhere else.
+    func loseMembers() async throws -> Course {
+        var course = Course(summary: "Each member in turn is killed.", start: self.clients.elapsed, recovery: .zero)
+        if self.isCopy {
+            course.summary = "All members are killed at once, as when power fails; then each in turn."
+            let text = "All members are killed at once, as when power fails."
+            let done = try await self.kill(self.cluster.status.members, text)
+            (course.start, course.recovery) = done
+        }
+        for name in self.leaderFirst.map(\.name) where course.recovery != nil {
+            guard let member = self.cluster.status.members.first(where: { $0.name == name }) else { continue }
+            let done = try await self.kill([member], "\(name) is killed\(member.role == "Leader" ? "; it leads" : "").")
+            course.recovery = done.recovery.map { max($0, course.recovery ?? .zero) }
+        }
+        return course
+    }
+
+    func loseDisk() async throws -> Course {
+        guard let leader = self.leaderFirst.first else { throw self.noMembers }
+        guard self.cluster.spec.replicas > 2 else {
+            throw DrillError(.refused, "disk-loss needs 3 members or more; with fewer it is a quorum-loss")
+        }
+        let summary = "\(leader.name), which leads, is killed and its disk is lost."
+        let done = try await self.disturb(.fault, summary) {
+            try await self.stage.signal(.kill, to: leader)
+            try await self.stage.loseDisk(of: leader)
+        } until: { cluster in
+            !cluster.status.members.contains { $0.name == leader.name && $0.id == leader.id }
+        }
+        return Course(summary: summary, start: done.start, recovery: done.recovery)
+    }
+
+    private func kill(
+        _ members: [MemberStatus], _ text: String
+    ) async throws -> (start: Duration, recovery: Duration?) {
+        try await self.disturb(.fault, text) {
+            for member in members { try await self.stage.signal(.kill, to: member) }
+        } until: {
+            $0.hasRestarted(members)
+        }
+    }
+
+    private var noMembers: DrillError { DrillError(.failed, "\(self.cluster.metadata.name) has no members") }
+}

@@ -1,0 +1,107 @@
+internal import Platform
+package import Resources
+
+/// What a cluster can be restored from, for how long, and how.
+package enum BackupsView {
+    package static func lines(_ report: BackupReport, of cluster: String, style: Style = .plain) -> [String] {
+        var lines: [String] = []
+        if report.snapshots.isEmpty {
+            lines.append("\(cluster) has no snapshot that could be restored.")
+        } else {
+            lines += self.snapshots(report).lines(style: style)
+            lines += [""] + self.next(report) + self.times(report) + self.places(report)
+            if let newest = report.newestCommand {
+                let table = self.commands(report, newest: newest, of: cluster)
+                lines += ["", style.paint("To restore", .bold)] + table.lines(indent: 2).dropFirst()
+            }
+        }
+        if !report.damaged.isEmpty {
+            lines += ["", style.paint("Damaged, and not used for restores", .bold)]
+            lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
+        }
+        if !report.others.isEmpty {
+            lines += ["", style.paint("Not known to belong to this cluster, and left alone", .bold)]
+            lines += report.others.map { "  \($0.takenAt)  \($0.uri)" }
+        }
+        if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
+        return lines
+    }
+
+    private static func snapshots(_ report: BackupReport) -> TextTable {
+        var table = TextTable(header: ["TAKEN", "REVISION", "SIZE", "KEPT BY", "UNTIL"])
+        let showsProven = report.snapshots.contains { $0.verifiedAt != nil }
+        if showsProven { table.header.append("PROVEN") }
+        table.header.append("SNAPSHOT")
+        table.rows = report.snapshots.map { row in
+            var cells: [TextTable.Cell] = [
+                .init("\(row.takenAt)"), .init(String(row.revision)), .init(Human.bytes(row.sizeBytes)),
+                .init(row.keptBy.isEmpty ? "-" : row.keptBy.joined(separator: ",")),
+                .init(self.end(of: row), row.isRemovedNext ? .yellow : nil),
+            ]
+            if showsProven { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
+            return cells + [.init(row.uri)]
+        }
+        return table
+    }
+
+    private static func end(of row: BackupRow) -> String {
+        if row.isRemovedNext { return row.keptBy.isEmpty ? "now" : "next snapshot" }
+        return row.keptUntil.map { "\($0)" } ?? "-"
+    }
+
+    private static func next(_ report: BackupReport) -> [String] {
+        let going = report.snapshots.count { $0.isRemovedNext }
+        let removes = "removes \(going == 0 ? "none" : String(going)) of these"
+        return [report.nextRun.map { "The next snapshot is due at \($0), and \(removes)." } ?? "The next snapshot \(removes)."]
+    }
+
+    private static func times(_ report: BackupReport) -> [String] {
+        guard let window = report.window else { return [] }
+        guard window.earliest < window.latest else { return ["The only moment that can be restored is \(window.earliest)."] }
+        guard !report.stretches.isEmpty else {
+            return ["Only the moments of snapshots can be restored, none in between."]
+        }
+        let head = "Any moment from \(window.earliest) to \(window.latest) can be restored"
+        guard !report.gaps.isEmpty else { return ["\(head)."] }
+        // Gaps that only a snapshot parts are told as one.
+        var runs: [(gap: RecoveryWindow, snapshots: Int)] = []
+        for gap in report.gaps {
+            if let last = runs.last, last.gap.latest == gap.earliest {
+                runs[runs.count - 1] = (RecoveryWindow(earliest: last.gap.earliest, latest: gap.latest), last.snapshots + 1)
+            } else {
+                runs.append((gap, 0))
+            }
+        }
+        return ["\(head), but for these gaps:"]
+            + runs.map { gap, count in
+                let rest = count == 0 ? "" : ", where there is only \(Human.count(count, "snapshot"))"
+                return "  \(gap.earliest) to \(gap.latest)\(rest)"
+            }
+    }
+
+    /// What would be left if the controller's machine were gone.
+    private static func places(_ report: BackupReport) -> [String] {
+        guard let stored = report.stored, !report.stretches.isEmpty else { return [] }
+        guard let unsent = report.unsent else { return ["The bucket alone has all of that."] }
+        let age = Human.age(.seconds(unsent.seconds))
+        let rest =
+            unsent.revisions.map { "the last \(Human.count(Int(clamping: $0), "revision")), since \(age) ago" }
+            ?? "what came since then, \(age) ago: the bucket has not been listed yet"
+        return [
+            "The bucket alone has it from \(stored.earliest) to \(stored.latest).",
+            "Only the controller's machine has \(rest).",
+        ]
+    }
+
+    private static func commands(_ report: BackupReport, newest: String, of cluster: String) -> TextTable {
+        var table = TextTable(header: ["", ""])
+        table.rows = [
+            ["the newest snapshot", .init(newest)],
+            ["another snapshot", .init("quorate restore \(cluster) --from SNAPSHOT")],
+        ]
+        for stretch in report.stretches.reversed() {
+            table.rows.append([.init("a moment from \(stretch.earliest) to \(stretch.latest)"), .init(stretch.command)])
+        }
+        return table
+    }
+}

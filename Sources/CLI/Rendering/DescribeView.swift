@@ -1,0 +1,262 @@
+package import Platform
+package import Resources
+
+/// One cluster in full, top to bottom: what it is, what is done, what is not and why, and what happened.
+package struct DescribeView {
+    package var cluster: EtcdCluster
+    package var events: [Event]
+    package var snapshots: [EtcdSnapshot]
+    package var now: Timestamp
+    package var style = Style.plain
+
+    package init(cluster: EtcdCluster, events: [Event], snapshots: [EtcdSnapshot], now: Timestamp, style: Style = .plain) {
+        self.cluster = cluster
+        self.events = events
+        self.snapshots = snapshots
+        self.now = now
+        self.style = style
+    }
+
+    package func lines() -> [String] {
+        self.heading() + self.troubles() + self.operation() + self.blocked() + self.members() + self.oldMembers()
+            + self.conditions()
+            + self.backup() + self.maintenance() + self.history()
+    }
+
+    private func heading() -> [String] {
+        let (meta, spec, status) = (self.cluster.metadata, self.cluster.spec, self.cluster.status)
+        var fields: [(String, String)] = [
+            ("Name", meta.name),
+            ("Namespace", meta.namespace),
+            ("Phase", self.style.paint(status.phase.rawValue, Columns.colour(of: status.phase.tone))),
+            ("Replicas", "\(status.readyReplicas) ready of \(spec.replicas)"),
+            ("Engine", cluster.engineWords),
+            ("Cluster ID", status.clusterID ?? "-"),
+            ("Leader", status.leader ?? "-"),
+            ("Revision", status.revision > 0 ? String(status.revision) : "-"),
+            ("Generation", self.generation()),
+            ("Created", self.moment(meta.creationTimestamp)),
+            ("Deletion", spec.deletionPolicy.rawValue),
+        ]
+        if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", self.moment(deleted))) }
+        if let note = SpecFileNote(meta.annotations[SpecFileNote.annotation]) { fields.append(("File", self.file(note))) }
+        if spec.paused { fields.append(("Paused", "yes: nothing is changed until  quorate resume \(meta.name)")) }
+        return fields.map { self.field($0.0, $0.1) }
+    }
+
+    /// What a person should act on, the most urgent first, each with what to do.
+    package func troubles() -> [String] {
+        let troubles = self.cluster.troubles(at: self.now)
+        guard !troubles.isEmpty else { return [] }
+        let lines = troubles.flatMap { trouble in
+            [
+                "  " + self.style.paint(trouble.what, trouble.isGrave ? .red : .yellow),
+                trouble.message.isEmpty ? nil : "    what     \(trouble.message)",
+                trouble.remedy.isEmpty ? nil : "    do       \(trouble.remedy)",
+            ].compactMap(\.self)
+        }
+        return self.section("Needs attention", lines)
+    }
+
+    private func file(_ note: SpecFileNote) -> String {
+        guard let condition = self.cluster.condition("Synced"), condition.status == .false else { return note.file }
+        return self.style.paint("\(note.file) (\(condition.reason): see Synced below)", .yellow)
+    }
+
+    private func generation() -> String {
+        let (wanted, seen) = (self.cluster.metadata.generation, self.cluster.status.observedGeneration)
+        return wanted == seen ? "\(wanted)" : "\(wanted), of which the status below still shows \(seen)"
+    }
+
+    private func operation() -> [String] {
+        let jobs = self.cluster.status.jobs.map { "  \($0.summary(at: self.now))" }
+        guard let operation = self.cluster.status.operation else {
+            return self.section("In flight", jobs.isEmpty ? ["  nothing"] : jobs)
+        }
+        var lines = [
+            "  \(operation.type.rawValue): \(operation.intent)",
+            "  step \(operation.step), since \(self.moment(operation.startedAt))",
+        ]
+        if let member = operation.member { lines.append("  member \(member)") }
+        if jobs.isEmpty, let progress = operation.details["progress"] { lines.append("  \(progress)") }
+        let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.spec.replicas)
+        if ready < wanted { lines.append("  \(ready) of \(Human.count(wanted, "member")) ready (\(ready * 100 / wanted) %)") }
+        return self.section("In flight", lines + jobs)
+    }
+
+    private func blocked() -> [String] {
+        let blocked = self.cluster.status.blocked
+        guard !blocked.isEmpty else { return [] }
+        return self.section("Blocked", Self.blocked(blocked, now: self.now))
+    }
+
+    /// What waits, why, since when, and until when.
+    static func blocked(_ blocked: [BlockedAction], now: Timestamp) -> [String] {
+        blocked.flatMap { action in
+            [
+                "  \(action.action)", "    why      \(action.reason)",
+                "    since    \(action.since) (\(Human.age(now - action.since)))",
+                "    until    \(action.unblockedWhen)",
+            ]
+        }
+    }
+
+    private func members() -> [String] {
+        let members = self.cluster.status.members
+        guard !members.isEmpty else { return self.section("Members", ["  none yet"]) }
+        var lines = Columns.members(members, now: self.now, wide: true).lines(style: self.style, indent: 2)
+        for member in members {
+            for error in member.errors { lines.append(self.style.paint("  \(member.name): \(error)", .red)) }
+            if let since = member.unhealthySince {
+                lines.append(self.style.paint("  \(member.name): not healthy since \(self.moment(since))", .yellow))
+            }
+        }
+        lines += members.filter(\.runsOldProgram).map {
+            self.style.paint("  \($0.name): runs a program that was replaced since it started", .yellow)
+        }
+        lines += members.filter { !$0.dataDirectory.isEmpty }.map { "  \($0.name): data in \($0.dataDirectory)" }
+        return self.section("Members", lines)
+    }
+
+    /// The members of a cluster that is being adopted, and who uses them.
+    private func oldMembers() -> [String] {
+        guard let adoption = self.cluster.status.adoption, adoption.completedAt == nil, adoption.withdrawnAt == nil else {
+            return []
+        }
+        var lines: [String] = []
+        for member in adoption.members where member.removedAt == nil && !member.clients.isEmpty {
+            let name = member.name.isEmpty ? member.id : member.name
+            lines.append("  \(name): \(member.clients.joined(separator: ", "))")
+        }
+        if !adoption.clientsLeft.isEmpty {
+            let left = "  to old ones alone: \(adoption.clientsLeft.joined(separator: ", "))"
+            lines += [
+                self.style.paint(left, .yellow),
+                "    do       give them the new endpoints as well:  quorate endpoints \(self.cluster.metadata.name)",
+            ]
+        }
+        return lines.isEmpty ? [] : self.section("Connected to old members", lines)
+    }
+
+    private func conditions() -> [String] {
+        let all = self.cluster.status.conditions
+        guard !all.isEmpty else { return [] }
+        // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
+        let shown = all.filter { condition in
+            switch condition.type {
+            case "Ready", "Available", "Quorate", "BackupReady", "Adopting": true
+            case "Reconciling", "Stalled": false
+            case "Progressing": condition.reason != "AsSpecified"
+            default: !condition.isNormal && condition.reason != "Measuring"
+            }
+        }
+        var lines = Columns.conditions(shown, now: self.now).lines(style: self.style, indent: 2)
+        let measuring = all.count { $0.reason == "Measuring" }
+        if shown.count < all.count {
+            let pending = measuring == 0 ? "" : ", of which \(measuring) are still being measured"
+            lines.append("  For all \(all.count)\(pending): quorate get ec \(self.cluster.metadata.name) -o yaml")
+        }
+        return self.section("Conditions", lines)
+    }
+
+    private func backup() -> [String] {
+        guard let spec = self.cluster.spec.backup else {
+            return self.section("Backup", ["  none: add spec.backup to be able to restore this cluster"])
+        }
+        let status = self.cluster.status.backup
+        var lines: [String] = []
+        let zone = spec.timeZone.map { " \($0)" } ?? " UTC"
+        let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
+        lines.append(self.field("Schedule", schedule ?? "none, by hand only", indent: 2))
+        if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
+        if status.missedRuns > 0 { lines.append(self.field("Missed", "\(status.missedRuns)", indent: 2)) }
+        if let window = status.recoveryWindow {
+            lines.append(self.field("Restorable", "\(window.earliest) to \(window.latest)", indent: 2))
+        }
+        if let lag = status.archiveLag, lag.revisions > 0 {
+            lines.append(self.field("Not archived", "\(lag.revisions) entries, since \(lag.seconds) s", indent: 2))
+        }
+        if let proof = status.verification?.proofs.last {
+            lines.append(self.field("Proven", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))
+        }
+        if let failure = status.lastFailure { lines.append(self.field("Last failure", failure, indent: 2)) }
+        guard let last = status.lastSnapshot else {
+            return self.section("Backup", lines + [self.field("Last", "none yet", indent: 2)])
+        }
+        lines += Self.artifact(last, now: self.now).map { self.field($0.0, $0.1, indent: 2) }
+        if !self.snapshots.isEmpty {
+            let newest = self.snapshots.sorted { $0.metadata.name > $1.metadata.name }.prefix(10)
+            let table = Columns.table(EtcdSnapshot.rows, of: Array(newest), now: self.now, wide: false)
+            lines += [""] + table.lines(style: self.style, indent: 2)
+        }
+        return self.section("Backup", lines)
+    }
+
+    /// One snapshot, as names and values.
+    package static func artifact(_ artifact: SnapshotArtifact, now: Timestamp) -> [(String, String)] {
+        // A file that somebody else made names no member, and a data directory has no hash.
+        let member = artifact.member.isEmpty ? "" : " from \(artifact.member)"
+        let hash = artifact.sha256.isEmpty ? [] : [("SHA-256", artifact.sha256)]
+        return [
+            ("Snapshot", artifact.uri),
+            ("Taken", "\(artifact.takenAt) (\(Human.age(now - artifact.takenAt)) ago)\(member)"),
+            ("Revision", String(artifact.revision)),
+            ("Size", "\(Human.bytes(artifact.sizeBytes)) (\(artifact.sizeBytes) bytes)"),
+        ] + hash
+    }
+
+    private func maintenance() -> [String] {
+        let status = self.cluster.status.maintenance
+        var lines: [String] = []
+        if status.lastCompactedRevision > 0 {
+            let moment = self.moment(status.lastCompactionTime)
+            lines.append(self.field("Compacted", "to revision \(status.lastCompactedRevision), \(moment)", indent: 2))
+        }
+        for (member, time) in status.lastDefragmentation.sorted(by: { $0.key < $1.key }) {
+            lines.append(self.field("Defragmented", "\(member), \(self.moment(time))", indent: 2))
+        }
+        return lines.isEmpty ? [] : self.section("Maintenance", lines)
+    }
+
+    private func history() -> [String] {
+        Self.history(self.events, now: self.now, style: self.style)
+    }
+
+    /// What happened to an object, the latest first.
+    package static func history(_ events: [Event], now: Timestamp, style: Style) -> [String] {
+        let title = ["", style.paint("Events", .bold)]
+        guard !events.isEmpty else { return title + ["  none in the last hour"] }
+        let newest = events.sorted { ($0.lastSeen, $0.reason) > ($1.lastSeen, $1.reason) }.prefix(20)
+        return title + Columns.events(Array(newest), now: now).lines(style: style, indent: 2)
+    }
+
+    private func section(_ title: String, _ lines: [String]) -> [String] {
+        ["", self.style.paint(title, .bold)] + lines
+    }
+
+    private func field(_ name: String, _ value: String, indent: Int = 0) -> String {
+        Self.field(name, value, indent: indent)
+    }
+
+    /// A name, padded, and its value.
+    package static func field(_ name: String, _ value: String, indent: Int = 0) -> String {
+        let pad = String(repeating: " ", count: max(2, 15 - indent - name.count))
+        return String(repeating: " ", count: indent) + name + pad + value
+    }
+
+    private func moment(_ time: Timestamp?) -> String {
+        guard let time else { return "-" }
+        return "\(time) (\(Human.age(self.now - time)) ago)"
+    }
+}
+
+extension JobStatus {
+    /// `Snapshot orders-1: running for 12s, streaming: 42 % (1.2 GiB of 2.9 GiB), about 17 s left, 102 MiB/s`
+    func summary(at now: Timestamp) -> String {
+        let parts = [
+            "running for \(Human.age(now - self.startedAt))", self.message,
+            self.bytesPerSecond.map { "\(Human.bytes($0))/s" } ?? "",
+        ]
+        return "\(self.type.rawValue) \(self.target): \(parts.filter { !$0.isEmpty }.joined(separator: ", "))"
+    }
+}

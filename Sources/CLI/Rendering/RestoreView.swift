@@ -1,0 +1,111 @@
+internal import Domain
+package import Platform
+package import Resources
+
+/// What a restore would do, and what one did.
+package enum RestoreView {
+    package static func proposal(for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp) -> [String] {
+        let status = cluster.status
+        let hasSnapshot = restore.status.report.map { $0.artifact != nil } ?? true
+        let source =
+            hasSnapshot
+            ? "these sources"
+            : restore.spec.source.isUndo ? "what the last restore moved aside" : "what is left of the members and their WAL"
+        var lines = [
+            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tried on a copy",
+        ]
+        if let report = restore.status.report {
+            lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }
+            lines += self.field("From", report.sources, indent: 5)
+        }
+        let old = status.clusterID.map { "; the cluster id \($0) ends, a new one begins" } ?? ""
+        lines += [
+            "  2. stop what still runs of the old members",
+            "  3. move the old data aside; nothing is deleted",
+            "  4. start one member from that data, as a new cluster\(old)",
+            "  5. grow to \(Human.count(cluster.spec.replicas, "member"))",
+        ]
+        if let report = restore.status.report {
+            // An earlier version's plan has no restored revision, and its summary does not list the lost ones.
+            let lost = report.revision > 0 ? "" : " What may be lost: \(self.lost(report))."
+            lines += ["", report.summary + lost]
+        }
+        if cluster.condition("Quorate")?.status == .true {
+            lines.append("The cluster has quorum now: what is written to it until the restore begins will be lost too.")
+        }
+        return lines
+    }
+
+    /// How to carry out exactly what a plan shows.
+    package static func approval(of plan: EtcdRestore) -> String {
+        let end = plan.end.map { " (until \($0))" } ?? ""
+        return "To carry out this plan\(end):  \(plan.approvalCommand)"
+    }
+
+    /// What to ask a person whose words may mean two things.
+    package static func question(about other: EtcdRestore) -> String {
+        let (name, cluster) = (other.metadata.name, other.spec.clusterRef)
+        let source = other.spec.source
+        let target = source.isUndo ? "undo" : source.from.map { "\(source.target), from \($0)" } ?? "\(source.target)"
+        let what =
+            other.spec.approved
+            ? "\(name) (\(target)) is \(other.isOver ? "only just done" : "under way")"
+            : "the plan \(name) (\(target)) waits for approval"
+        let first = other.spec.approved ? "To see what became of it:" : "To carry out that plan:"
+        let command = other.spec.approved ? "quorate describe er \(name)" : other.approvalCommand
+        return """
+            nothing was done: --approve alone would restore the newest snapshot, and \(what).
+              \(first)  \(command)
+              To see what the newest snapshot would bring back:  quorate restore \(cluster)
+            """
+    }
+
+    private static func isWhole(_ report: RestoreResult) -> Bool { report.target == .latest }
+
+    /// What was asked for, and what it comes to.
+    private static func moment(_ report: RestoreResult) -> [(String, String)] {
+        guard !self.isWhole(report) else { return [] }
+        let timing = report.timing.enumerated().map { ($0 == 0 ? "When" : "", $1) }
+        return [("Target", "\(report.target)"), ("That is", report.resolved)] + timing
+    }
+
+    /// A name, and below each other what belongs to it.
+    package static func field(_ name: String, _ values: [String], indent: Int = 0) -> [String] {
+        values.enumerated().map { DescribeView.field($0 == 0 ? name : "", $1, indent: indent) }
+    }
+
+    private static func source(_ report: RestoreResult, _ now: Timestamp) -> [(String, String)] {
+        let snapshot = report.artifact.map { DescribeView.artifact($0, now: now) } ?? []
+        // The snapshot's own revision is only where the replay begins. Earlier versions did not record the restored one.
+        guard report.revision > 0 else { return snapshot }
+        return [("Up to", self.recoveryPoint(report.revision, report.writtenBy))] + snapshot.filter { $0.0 != "Revision" }
+    }
+
+    /// `revision 418, written at or before 2026-12-18T01:33:58Z`
+    package static func recoveryPoint(_ revision: Int64, _ writtenBy: Timestamp?) -> String {
+        "revision \(revision)" + (writtenBy.map { ", written at or before \($0)" } ?? "")
+    }
+
+    private static func lost(_ report: RestoreResult) -> String {
+        guard let lost = report.possiblyLost else { return "any later writes" }
+        let seen = lost.count == 1 ? "revision \(lost.lowerBound)" : "revisions \(lost.lowerBound) to \(lost.upperBound)"
+        return "\(seen), and any later writes"
+    }
+
+    package static func report(_ restore: EtcdRestore, now: Timestamp) -> [String] {
+        // What a plan showed is no report of what was done.
+        guard let report = restore.status.report, restore.status.reason.isEmpty else {
+            return [restore.status.message].filter { !$0.isEmpty }
+        }
+        var lines = [report.summary, ""]
+        lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1) }
+        lines.append(DescribeView.field("Lost", self.lost(report)))
+        lines += self.field("From", report.sources)
+        if report.startRevision > 0 { lines.append(DescribeView.field("Goes on from", "revision \(report.startRevision)")) }
+        lines += self.field("Moved aside", report.movedAside)
+        if let started = restore.status.startedAt, let completed = restore.status.completedAt {
+            lines.append(DescribeView.field("Took", Human.age(completed - started)))
+        }
+        return lines
+    }
+}

@@ -1,0 +1,308 @@
+internal import ClusterState
+public import ControllerRuntime
+internal import Domain
+public import Operator
+internal import Planning
+public import Platform
+public import Resources
+
+/// A resource that its owner may create, change and delete.
+public protocol AdmittedResource: Resource, Documented, StoredObject, Hashable {
+    associatedtype Spec: Sendable & Hashable
+    associatedtype Status: Sendable & Hashable
+
+    var spec: Spec { get set }
+    var status: Status { get set }
+    init(metadata: ObjectMeta, spec: Spec)
+
+    /// Sets the fields that the owner left out.
+    mutating func complete(from existing: Self?)
+    /// Sets what is otherwise where the controller runs on Kubernetes. For a new object, before Kubernetes is given it.
+    mutating func completeOnKubernetes()
+    /// The finalizers of a new resource.
+    static var finalizers: [String] { get }
+    /// Complaints about changes of the spec that are never possible.
+    static func refusals(changing old: Self, to new: Self) -> [SpecError]
+    /// Complaints about fields that only the files given to `quorate run` may set.
+    /// - Parameter old: Nil where the object is new.
+    static func refusals(fromAPI new: Self, changing old: Self?) -> [SpecError]
+    /// Whether a change of the spec concerns how the object is deleted. While it is, nothing else can be changed.
+    static func concernsDeletion(_ old: Spec, _ new: Spec) -> Bool
+}
+
+/// The rules for a resource that its owner creates, changes or deletes, whether in a file or over HTTP. Pure functions: the
+/// caller stores the result, if the stored resource has not changed meanwhile.
+public enum Admission {
+    /// Annotations and finalizers of the controller's own: owners neither change nor remove them.
+    public static let controllerPrefix = "quorate.dev/"
+
+    /// Creates the resource, or makes it what the owner wants. Labels and annotations that the owner does not name stay.
+    ///
+    /// - Parameter existing: The stored resource, nil when there is none.
+    /// - Returns: The resource to store; equal to `existing` when there is nothing to change.
+    public static func apply<Object: AdmittedResource>(
+        existing: Object?, desired: Object, now: Timestamp, uid: @autoclosure () -> String
+    ) throws(AdmissionError) -> Object {
+        guard let existing else { return self.create(desired, now: now, uid: uid()) }
+        var desired = desired
+        desired.metadata.labels.merge(existing.metadata.labels) { own, _ in own }
+        desired.metadata.annotations.merge(existing.metadata.annotations) { own, _ in own }
+        desired.metadata.finalizers = self.union(existing.metadata.finalizers, desired.metadata.finalizers)
+        return try self.replace(existing, with: desired)
+    }
+
+    /// Sets the fields that belong to the server, whatever the owner wrote there.
+    public static func create<Object: AdmittedResource>(_ desired: Object, now: Timestamp, uid: String) -> Object {
+        var object = Object(metadata: desired.metadata, spec: desired.spec)
+        object.complete(from: nil)
+        object.metadata.uid = uid
+        object.metadata.resourceVersion = ""
+        object.metadata.generation = 1
+        object.metadata.creationTimestamp = now
+        object.metadata.deletionTimestamp = nil
+        object.metadata.finalizers = self.union(Object.finalizers, desired.metadata.foreignFinalizers)
+        object.metadata.managedFields = []
+        // In the text of an older object it names the cluster that had taken that one up.
+        object.metadata.annotations[clusterUIDAnnotation] = nil
+        return object
+    }
+
+    /// Replaces the spec, labels, annotations and finalizers. The controller's own annotations and finalizers stay.
+    public static func replace<Object: AdmittedResource>(
+        _ existing: Object, with desired: Object
+    ) throws(AdmissionError) -> Object {
+        try self.checkPreconditions(desired.metadata, against: existing.metadata)
+        var desired = desired
+        desired.complete(from: existing)
+        if existing.metadata.deletionTimestamp != nil, existing.spec != desired.spec,
+            !Object.concernsDeletion(existing.spec, desired.spec)
+        {
+            throw .deleting(self.goes(existing))
+        }
+        let refusals = existing.spec == desired.spec ? [] : Object.refusals(changing: existing, to: desired)
+        if !refusals.isEmpty { throw .invalid(SpecErrors(errors: refusals)) }
+        var object = existing
+        object.spec = desired.spec
+        object.metadata.labels = desired.metadata.labels
+        object.metadata.annotations = desired.metadata.annotations.filter { !$0.key.hasPrefix(self.controllerPrefix) }
+        let kept = existing.metadata.annotations.filter { $0.key.hasPrefix(self.controllerPrefix) }
+        object.metadata.annotations.merge(kept) { _, kept in kept }
+        object.metadata.finalizers = try self.finalizers(of: existing.metadata, changedTo: desired.metadata.foreignFinalizers)
+        if object.spec != existing.spec { object.metadata.generation += 1 }
+        if !existing.metadata.managedFields.isEmpty, object != existing {
+            var record = ManagedFields(existing.metadata.managedFields)
+            record.release(from: existing.document, to: object.document)
+            object.metadata = object.metadata.with(record)
+        }
+        return object
+    }
+
+    private static func finalizers(
+        of existing: ObjectMeta, changedTo wanted: [String]
+    ) throws(AdmissionError) -> [String] {
+        let new = wanted.filter { !existing.finalizers.contains($0) }
+        if existing.deletionTimestamp != nil, !new.isEmpty {
+            let refusal = "cannot be added while the object is being deleted: \(new.joined(separator: ", "))"
+            throw .invalid(SpecErrors(errors: [.init("metadata.finalizers", refusal)]))
+        }
+        return self.union(existing.finalizers.filter { self.isOwn($0) || wanted.contains($0) }, new)
+    }
+
+    /// Whether an annotation or a finalizer is the controller's.
+    package static func isOwn(_ name: String) -> Bool { name.hasPrefix(self.controllerPrefix) }
+
+    /// What is said to whoever wants something of an object that is being deleted.
+    static func goes(_ existing: some AdmittedResource) -> String {
+        let since = existing.metadata.deletionTimestamp.map { " since \($0)" } ?? ""
+        return "it is being deleted\(since), and its spec no longer applies: apply it again once it is gone, to make a new one"
+    }
+
+    /// Replaces the status alone.
+    public static func replaceStatus<Object: AdmittedResource>(
+        _ existing: Object, with desired: Object
+    ) throws(AdmissionError) -> Object {
+        try self.checkPreconditions(desired.metadata, against: existing.metadata)
+        var object = existing
+        object.status = desired.status
+        return object
+    }
+
+    public enum Deletion<Object: Sendable>: Sendable {
+        /// To be stored: the object is removed once it has no finalizers. Equal to the stored one if it was deleted before.
+        case mark(Object)
+        /// To be removed at once.
+        case remove
+    }
+
+    public static func delete<Object: AdmittedResource>(_ existing: Object, now: Timestamp) -> Deletion<Object> {
+        if existing.metadata.finalizers.isEmpty { return .remove }
+        var object = existing
+        if object.metadata.deletionTimestamp == nil { object.metadata.deletionTimestamp = now }
+        return .mark(object)
+    }
+
+    private static func checkPreconditions(_ desired: ObjectMeta, against existing: ObjectMeta) throws(AdmissionError) {
+        if !desired.uid.isEmpty, desired.uid != existing.uid {
+            throw .conflict("the uid is \(existing.uid), not \(desired.uid): it is another object of the same name")
+        }
+        if !desired.resourceVersion.isEmpty, desired.resourceVersion != existing.resourceVersion {
+            throw .conflict("the object was changed since it was read: read it again and apply your change to that")
+        }
+    }
+
+    private static func union(_ first: [String], _ second: [String]) -> [String] {
+        second.reduce(into: first) { if !$0.contains($1) { $0.append($1) } }
+    }
+}
+
+extension AdmittedResource {
+    public mutating func complete(from existing: Self?) {}
+    public mutating func completeOnKubernetes() {}
+    public static func refusals(fromAPI new: Self, changing old: Self?) -> [SpecError] { [] }
+    public static func concernsDeletion(_ old: Spec, _ new: Spec) -> Bool { false }
+}
+
+/// Why a change is not admitted.
+public enum AdmissionError: Error, Hashable, CustomStringConvertible {
+    /// It was based on an older version of the object.
+    case conflict(String)
+    /// The object is being deleted: another can be made once it is gone.
+    case deleting(String)
+    case invalid(SpecErrors)
+
+    public var description: String {
+        switch self {
+        case .conflict(let message), .deleting(let message): message
+        case .invalid(let errors): errors.description
+        }
+    }
+}
+
+extension EtcdCluster: AdmittedResource {
+    public static var finalizers: [String] { [membersFinalizer] }
+
+    public mutating func complete(from existing: EtcdCluster?) {
+        self.spec.engine.complete(from: existing?.spec.engine)
+        self.spec.runtime.complete(from: existing?.spec.runtime)
+        // Clusters of one name in two namespaces do not share a directory. Those that are there stay where they are.
+        if existing == nil, self.metadata.namespace != "default" {
+            self.metadata.annotations[directoryNameAnnotation] = "\(self.metadata.namespace).\(self.metadata.name)"
+        }
+    }
+
+    public mutating func completeOnKubernetes() { self.spec.runtime.completeOnKubernetes() }
+
+    /// A deletion may wait for a last snapshot, which needs room, or for its owner to do without.
+    public static func concernsDeletion(_ old: EtcdClusterSpec, _ new: EtcdClusterSpec) -> Bool {
+        var changed = old
+        changed.deletionPolicy = new.deletionPolicy
+        changed.backup = new.backup
+        return changed == new
+    }
+
+    /// A client of the API must not choose a program or a file that members use.
+    public static func refusals(fromAPI new: EtcdCluster, changing old: EtcdCluster?) -> [SpecError] {
+        if new.spec.storage != old?.spec.storage, let refusal = new.spec.storage.refusal {
+            return [.init("spec.storage.quota", refusal)]
+        }
+        let added = new.spec.options.extraArgs.filter { old?.spec.options.extraArgs.contains($0) != true }
+        if let flag = added.compactMap({ ExtraArgument($0) }).first(where: { !$0.isAllowedFromAPI }) {
+            return [
+                .init(
+                    "spec.options.extraArgs",
+                    "--\(flag.name) is allowed only in the files that `quorate run` was given, since it may name a file or an "
+                        + "address: put the spec among them, or leave the flag out")
+            ]
+        }
+        let directory = new.spec.engine.binaryDirectory
+        guard directory != nil, directory != old?.spec.engine.binaryDirectory else { return [] }
+        return [
+            .init(
+                "spec.engine.binaryDirectory",
+                "is allowed only in the files that `quorate run` was given, since the controller runs a program from there: "
+                    + "put the spec among them, or leave the field out")
+        ]
+    }
+
+    public static func refusals(changing old: EtcdCluster, to new: EtcdCluster) -> [SpecError] {
+        let refusals = self.refusals(ofRuntime: old, new)
+        // With another directory the cluster would look as if all of its data were lost.
+        guard old.status.clusterID != nil || !old.status.members.isEmpty else { return refusals }
+        let why = "cannot be changed once the cluster has members"
+        var errors: [SpecError] = []
+        if old.spec.engine != new.spec.engine, let refusal = new.spec.engine.refusal(of: old.status.members) {
+            errors.append(.init("spec.engine.version", refusal))
+        }
+        let (before, after) = (old.spec.runtime.process, new.spec.runtime.process)
+        if before.dataDirectory != after.dataDirectory { errors.append(.init("spec.runtime.process.dataDirectory", why)) }
+        if before.host != after.host { errors.append(.init("spec.runtime.process.host", why)) }
+        if old.spec.runtime.ports != new.spec.runtime.ports { errors.append(.init("spec.runtime.ports", why)) }
+        return errors + refusals
+    }
+
+    /// The data of members is where they run: elsewhere the cluster would look as if all of it were lost.
+    private static func refusals(ofRuntime old: EtcdCluster, _ new: EtcdCluster) -> [SpecError] {
+        let (before, after) = (old.spec.runtime, new.spec.runtime)
+        // From then on the first member may be under way.
+        let isBegun = old.status.token != nil || old.status.clusterID != nil || !old.status.members.isEmpty
+        if before.kind != after.kind {
+            guard isBegun else { return [] }
+            let field = before.kind == .pods || after.kind == .pods ? "kubernetes" : "hosts"
+            return [
+                .init(
+                    "spec.runtime.\(field)",
+                    "cannot be changed once the cluster has members, since their data cannot move: make another cluster there, "
+                        + "from a snapshot of this one")
+            ]
+        }
+        guard let size = before.kubernetes?.storage.size, let wanted = after.kubernetes?.storage.size, isBegun, wanted < size
+        else { return [] }
+        return [
+            .init(
+                "spec.runtime.kubernetes.storage.size",
+                "cannot become smaller: claims only grow, and this cluster's have \(StorageSpec.text(size))")
+        ]
+    }
+}
+
+extension EtcdSnapshot: AdmittedResource {
+    public static var finalizers: [String] { [] }
+
+    public static func refusals(changing old: EtcdSnapshot, to new: EtcdSnapshot) -> [SpecError] {
+        old.spec.clusterRef == new.spec.clusterRef ? [] : [.init("spec.clusterRef", "cannot be changed")]
+    }
+}
+
+extension EtcdRestore: AdmittedResource {
+    public static var finalizers: [String] { [] }
+
+    public static func refusals(changing old: EtcdRestore, to new: EtcdRestore) -> [SpecError] {
+        var errors: [SpecError] = []
+        if old.spec.clusterRef != new.spec.clusterRef { errors.append(.init("spec.clusterRef", "cannot be changed")) }
+        if old.status.phase != .pending, old.status.phase != .awaitingApproval, old.spec.source != new.spec.source {
+            errors.append(.init("spec.from", "cannot be changed once the restore has begun"))
+        }
+        return errors
+    }
+}
+
+extension EtcdHost: AdmittedResource {
+    /// A machine that is deleted stays until it has no members: one that is away would else come back with them, and serve.
+    public static var finalizers: [String] { [membersFinalizer] }
+
+    public static func refusals(changing old: EtcdHost, to new: EtcdHost) -> [SpecError] {
+        old.spec.address == new.spec.address ? [] : [.init("spec.address", "is written when the machine joins")]
+    }
+}
+
+extension EtcdDrill: AdmittedResource {
+    public static var finalizers: [String] { [] }
+    public static func refusals(changing old: EtcdDrill, to new: EtcdDrill) -> [SpecError] { [] }
+}
+
+extension SpecError {
+    /// About an object that came from no file.
+    package init(_ path: String, _ message: String) {
+        self.init(file: "", line: 0, column: 0, path: path, message: message)
+    }
+}

@@ -1,0 +1,31 @@
+internal import ClusterState
+internal import ControllerRuntime
+internal import Operator
+internal import Resources
+
+extension ObjectStore {
+    func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
+        try await self.reader.checkPlaces(of: new, was: old)
+    }
+}
+
+extension ObjectReader {
+    /// Refuses a new cluster whose data or snapshots would be in another cluster's directories, or that adopts another one's
+    /// members. Clusters that already share a directory go on: all of their files are marked as their own.
+    package func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
+        guard let new = new as? EtcdCluster else { return }
+        // What relative paths of a cluster start at that no controller has seen yet.
+        let here = Places.canonical(".")
+        let places = Places(new, base: here)
+        let before = (old as? EtcdCluster).map { Places($0, base: here) }
+        let (isWhere, adoptsSame) = before.map { (places.isWhere($0), places.adoptsSame(as: $0)) } ?? (false, false)
+        if isWhere, adoptsSame { return }
+        var errors: [SpecError] = []
+        for other in try await self.list(EtcdCluster.self).items where other.storeKey != new.storeKey {
+            var collisions = isWhere ? [] : places.collisions(with: Places(other, base: here))
+            if !adoptsSame, let collision = places.adoptionCollision(with: other) { collisions.append(collision) }
+            errors += collisions.map { SpecError($0.field, $0.message) }
+        }
+        if !errors.isEmpty { throw AdmissionError.invalid(SpecErrors(errors: errors)) }
+    }
+}

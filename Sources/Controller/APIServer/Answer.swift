@@ -1,0 +1,24 @@
+internal import Resources
+internal import YAML
+
+/// The response to a request.
+enum Answer: Sendable {
+    /// - Parameter warning: What Kubernetes' clients print beside the answer.
+    case json(Int, Node, warning: String? = nil)
+    case text(Int, String, type: String = "text/plain; charset=utf-8")
+    case bytes(Int, [UInt8], type: String)
+    /// Lines of JSON, for as long as the watch lasts.
+    case watch(WatchStream)
+    /// The same, until what is told has ended.
+    case news(AsyncStream<[UndeleteNews]>)
+    /// Lines of text.
+    case log(MemberLogStream)
+}
+
+extension Answer {
+    /// The answer with another warning beside it.
+    func warning(_ text: String?) -> Answer {
+        guard let text, case .json(let code, let document, let warning) = self else { return self }
+        return .json(code, document, warning: [warning, text].compactMap(\.self).joined(separator: "; "))
+    }
+}

@@ -1,0 +1,247 @@
+public import ControllerRuntime
+internal import EtcdAPI
+internal import EtcdWire
+public import Logging
+internal import Operator
+public import Platform
+public import Resources
+
+/// Carries out what spec files say, whenever they say something new: see ``SpecRecord``. Other changes of an object stay, and
+/// deleting a spec file does not delete its resources.
+public actor SpecFiles {
+    private let machine: String
+    private let clock: any WallClock
+    private let log: Logger
+    private let makeFolder: @Sendable () -> SpecFolder
+    private var folder: SpecFolder
+    /// When the objects are compared with the files although no file has changed: they may have been made anew.
+    private var nextReview: Duration?
+    /// What was last logged of each object.
+    private var told: [ResourceIdentity: String] = [:]
+    /// Why what the files say of an object is not followed.
+    private var problems: [ResourceIdentity: String] = [:]
+    /// Only the controller that leads reads its files.
+    private var isFollowing = false
+    private var isReading = false
+
+    /// How often files are checked for changes.
+    static let interval: Duration = .milliseconds(500)
+    static let reviewInterval: Duration = .seconds(10)
+    /// How long ``catchUp()`` waits for a file that goes on changing.
+    private static let patience: Duration = .seconds(5)
+    /// Records of objects that neither exist nor stand in a file are kept up to this number.
+    static let orphanLimit = 1000
+    private static let attempts = 10
+
+    /// - Parameters:
+    ///   - sources: Files, and directories whose `.yaml`, `.yml` and `.json` files are read.
+    ///   - machine: Tells controllers apart that share a store and have files of their own; the same after a restart. Empty for
+    ///     a controller that has its store for itself.
+    public init(_ sources: [String], machine: String = "", disk: any Disk, clock: any WallClock, log: Logger) {
+        self.machine = machine
+        self.clock = clock
+        self.log = log
+        self.makeFolder = { SpecFolder(sources, disk: disk, log: log) }
+        self.folder = SpecFolder(sources, disk: disk, log: log)
+    }
+
+    /// The clusters in spec files and directories, as they would be created. Nothing is applied, and errors are not reported.
+    public static func clusters(in sources: [String], disk: any Disk) -> [EtcdCluster] {
+        let folder = SpecFolder(sources, disk: disk, log: Logger(label: "specs") { _ in SwiftLogNoOpLogHandler() })
+        return folder.currentDocuments().compactMap { document in
+            guard case .cluster(var cluster)? = document.resource else { return nil }
+            cluster.complete(from: nil)
+            return cluster
+        }
+    }
+
+    /// Reads and applies until the task is cancelled.
+    public func follow(_ objects: ObjectStore) async {
+        self.folder = self.makeFolder()
+        self.nextReview = nil
+        self.isFollowing = true
+        defer { self.isFollowing = false }
+        while !Task.isCancelled {
+            await self.readChanges(objects)
+            guard (try? await self.clock.sleep(for: Self.interval)) != nil else { return }
+        }
+    }
+
+    /// Reads the files that changed since the last call, and does what they say.
+    func readChanges(_ objects: ObjectStore) async {
+        self.isReading = true
+        defer { self.isReading = false }
+        let hasChanged = self.folder.look(now: self.clock.now())
+        let isDue = self.nextReview.map { $0 <= self.clock.uptime() } ?? true
+        guard hasChanged || isDue && self.folder.isSettled else { return }
+        self.nextReview = self.clock.uptime() + Self.reviewInterval
+        do {
+            var beginning = try await SpecBeginning.read(objects)
+            let isNoted = beginning.wasUsed && !beginning.machines.contains(self.machine)
+            var isDone = true
+            isDone = try await self.settle(EtcdCluster.self, isNoted, objects) && isDone
+            isDone = try await self.settle(EtcdSnapshot.self, isNoted, objects) && isDone
+            isDone = try await self.settle(EtcdRestore.self, isNoted, objects) && isDone
+            isDone = try await self.settle(EtcdDrill.self, isNoted, objects) && isDone
+            if !isDone { self.nextReview = nil }
+            if isNoted, isDone {
+                beginning.add(self.machine)
+                _ = try await objects.update(beginning)
+            }
+            if hasChanged { try await self.forget(objects) }
+        } catch {
+            self.nextReview = nil
+            if !Task.isCancelled { self.log.warning("spec files wait for the controller's store: \(error)") }
+        }
+    }
+
+    /// - Returns: False if the files must be tried again at once.
+    private func settle<Object: AdmittedResource>(
+        _: Object.Type, _ isNoted: Bool, _ objects: ObjectStore
+    ) async throws -> Bool {
+        var documents = Dictionary(grouping: self.folder.documents.filter { $0.identity.kind == Object.kind }, by: \.identity)
+        let unplaced = self.folder.unplaced
+        for object in try await objects.list(Object.self).items {
+            guard let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]) else { continue }
+            let identity = ResourceIdentity(
+                kind: Object.kind, namespace: object.metadata.namespace, name: object.metadata.name)
+            guard documents[identity] == nil else { continue }
+            // Of a file that held the object and cannot be read now, nobody knows whether it still does.
+            documents[identity] =
+                unplaced[note.file].map { [ManifestDocument(unreadable: identity, file: note.file, errors: $0)] } ?? []
+        }
+        var isDone = true
+        for (identity, documents) in documents.sorted(by: { ($0.key.namespace, $0.key.name) < ($1.key.namespace, $1.key.name) })
+        {
+            do {
+                isDone = try await self.settle(Object.self, identity, documents, isNoted, objects) && isDone
+            } catch let error as ObjectStoreError where error.code == .refused || error.code == .unreadable {
+                // The same request is refused again.
+                self.tell(identity, "\(identity): \(error)")
+            }
+        }
+        return isDone
+    }
+
+    private func settle<Object: AdmittedResource>(
+        _: Object.Type, _ identity: ResourceIdentity, _ documents: [ManifestDocument], _ isNoted: Bool, _ objects: ObjectStore
+    ) async throws -> Bool {
+        let key = ObjectKey.key(plural: Object.plural, namespace: identity.namespace, name: identity.name)
+        var attempt = 1
+        while true {
+            let new = SpecRecord(identity)
+            let record = try await objects.get(SpecRecord.self, key: new.storeKey) ?? new
+            let existing = try await objects.get(Object.self, key: key)
+            var question = SpecTurn<Object>.Question(
+                existing: existing, record: record, documents: documents, machine: self.machine, isNoted: isNoted,
+                now: self.clock.now(), uid: newUID())
+            var turn = SpecTurn<Object>.decide(question)
+            if let object = turn.object, object.spec != existing?.spec {
+                do {
+                    try await objects.checkPlaces(of: object, was: existing)
+                } catch AdmissionError.invalid(let errors) {
+                    question.refusal = errors
+                    turn = SpecTurn<Object>.decide(question)
+                }
+            }
+            do throws(ObjectStoreError) {
+                try await objects.put(turn.record, was: record, with: turn.object, was: existing)
+            } catch {
+                // The controller itself may have written the status meanwhile.
+                guard error.code == .conflict, attempt < Self.attempts, !Task.isCancelled else { throw error }
+                attempt += 1
+                continue
+            }
+            await self.report(turn, of: identity, documents, was: existing, objects)
+            return turn.deed != .postponed
+        }
+    }
+
+    // MARK: Being asked
+
+    /// Waits until the files that were saved a moment ago are read and followed, as they would be anyway.
+    public func catchUp() async {
+        let deadline = self.clock.uptime() + Self.patience
+        while self.isFollowing, self.isReading || !self.folder.unread().isEmpty, self.clock.uptime() < deadline {
+            guard (try? await self.clock.sleep(for: .milliseconds(50))) != nil else { return }
+        }
+    }
+
+    /// A stored cluster, with what its annotation cannot say yet: that its file has changed since it was read.
+    public func noting(_ cluster: EtcdCluster) -> EtcdCluster {
+        guard self.isFollowing, var note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]),
+            self.folder.unread().contains(note.file)
+        else { return cluster }
+        note.problem = .init(
+            reason: "NotRead", message: "\(note.file) has changed, and is not read yet: ask again in some seconds.")
+        var cluster = cluster
+        cluster.metadata.annotations[SpecFileNote.annotation] = note.text
+        return cluster
+    }
+
+    /// Why there is no such object, as far as files are the reason.
+    public func refusal(of identity: ResourceIdentity) -> String? {
+        guard self.isFollowing else { return nil }
+        if let problem = self.problems[identity] { return problem }
+        let unplaced = self.folder.unplaced.sorted { $0.key < $1.key }.first?.value.first
+        return unplaced.map { "it may be in a file that cannot be read whole: \($0)" }
+    }
+
+    // MARK: Telling
+
+    private func report<Object: AdmittedResource>(
+        _ turn: SpecTurn<Object>, of identity: ResourceIdentity, _ documents: [ManifestDocument], was existing: Object?,
+        _ objects: ObjectStore
+    ) async {
+        let file = documents.first?.place ?? ""
+        let subject = "\(Object.kind) \(identity.name)"
+        self.problems[identity] = turn.problem?.message
+        switch turn.deed {
+        case .created: self.log.info("\(subject) created", metadata: ["file": "\(file)"])
+        case .changed(let fields):
+            self.log.info("\(subject) changed", metadata: ["file": "\(file)", "fields": "\(fields.joined(separator: ", "))"])
+        case .leftOut:
+            self.log.warning(
+                """
+                \(subject) is not made again: it was deleted or finished after \(file) was read. Change the file to make it, \
+                or run: quorate apply -f \(documents.first?.file ?? "FILE")
+                """)
+        case .nothing, .postponed: break
+        }
+        guard let problem = turn.problem else {
+            self.told[identity] = nil
+            return
+        }
+        // The errors of a document were logged when it was read.
+        if documents.count > 1 || documents.first?.resource != nil { self.tell(identity, problem.message) }
+        let before = SpecFileNote(existing?.metadata.annotations[SpecFileNote.annotation])?.problem
+        guard existing != nil, before != problem else { return }
+        let event = Event(
+            regarding: "\(Object.kind)/\(identity.name)", type: .warning, reason: problem.reason, message: problem.message,
+            time: self.clock.now())
+        await EventRecorder(objects: objects).record(event, namespace: identity.namespace)
+    }
+
+    /// Logs what is wrong, once.
+    private func tell(_ identity: ResourceIdentity, _ message: String) {
+        guard self.told[identity] != message else { return }
+        self.told[identity] = message
+        self.log.error("\(message)", metadata: ["object": "\(identity)"])
+    }
+
+    /// Deletes the oldest records of objects that neither exist nor stand in a file.
+    private func forget(_ objects: ObjectStore) async throws {
+        let range = PrefixRange(prefix: SpecRecord.keyPrefix)
+        let count = try await objects.client.range(RangeRequest(key: range.start, rangeEnd: range.end, countOnly: true)).count
+        guard count > Self.orphanLimit else { return }
+        let named = Set(self.folder.documents.map { SpecRecord($0.identity).storeKey })
+        var orphans: [SpecRecord] = []
+        for record in try await objects.list(SpecRecord.self).items where !named.contains(record.storeKey) {
+            let key = ObjectKey.root + record.storeKey.dropFirst(SpecRecord.keyPrefix.count)
+            if try await objects.get(RawObject.self, key: key) == nil { orphans.append(record) }
+        }
+        for record in orphans.sorted(by: { $0.modRevision < $1.modRevision }).dropLast(Self.orphanLimit) {
+            try await objects.delete(record)
+        }
+    }
+}

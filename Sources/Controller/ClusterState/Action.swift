@@ -1,0 +1,252 @@
+public import Backups
+public import Domain
+public import Platform
+public import Resources
+public import Runtimes
+
+/// One thing done to a cluster. Every one may be carried out twice, or be found done already.
+public enum Action: Sendable, Hashable {
+    /// Gives members a place.
+    /// - Parameters:
+    ///   - hosts: The machine of each, by the member's name; empty where all are on the controller's.
+    ///   - security: How they will be started first.
+    case provision(members: [String], hosts: [String: String], security: MemberSecurity?)
+    /// Makes members of processes that run and are in nobody's care, by the names that the members get. They run on.
+    case takeOver(processes: [String: FoundProcess])
+    /// Starts members' processes.
+    case start(members: [MemberStart])
+    /// Ends members' processes in an orderly way, then by force.
+    case stop(members: [String], grace: Duration)
+    /// Ends a running member's process and starts it again on its data, once there is a program for its engine.
+    /// - Parameter changes: What is different then: `as Native 3.5`, `with new options`.
+    case restart(member: MemberStart, changes: String, grace: Duration)
+    /// Moves a stopped member's data and place aside.
+    case retire(member: String, label: String)
+    case addLearner(member: String, peerURL: String, via: [String])
+    case promote(member: String, id: UInt64, via: [String])
+    case removeMember(member: String, id: UInt64, via: [String])
+    /// Sent to the leader.
+    case moveLeader(to: String, id: UInt64, leader: String)
+    case compact(revision: Int64, via: [String])
+    case defragment(member: String, endpoint: String)
+    /// Disarms the NOSPACE alarms of members, by their ids: etcd has no call that disarms all.
+    case disarmNoSpace(members: [UInt64], via: [String])
+    case takeSnapshot(name: String, labels: SnapshotLabels, endpoint: String)
+    /// Removes snapshots, oldest first.
+    case removeSnapshots([SnapshotManifest])
+    /// Deletes data that was moved aside.
+    case clearRemoved([RemovedData])
+    /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it.
+    case proveSnapshot(SnapshotManifest, VerificationSpec.Level, order: VerificationStatus.Order)
+    /// Restores a target on a copy, to find out what it yields. Changes neither the cluster nor its backups.
+    case resolveTarget(TargetQuestion)
+    /// Removes the copy that was kept for a restore.
+    case discardStagedData
+    /// Writes the restored data into a member's data directory, as the only member of a new cluster.
+    case restore(member: String, uri: String?, options: RestoreOptions)
+    /// Makes a certificate authority for the cluster.
+    /// - Parameter signs: Whether certificates are by it from now on. Else members first learn to trust it.
+    case makeAuthority(ends: Timestamp, signs: Bool)
+    /// Has certificates be by another authority from now on.
+    case changeAuthority(to: String)
+    /// Gives up an authority: what it issued is no longer accepted once members were restarted.
+    case removeAuthority(id: String)
+    /// Gives members fresh certificates. They use them without a restart.
+    case issueCertificates(members: [String], ends: Timestamp)
+    /// Changes where the other members reach one.
+    case updatePeerURL(member: String, id: UInt64, peerURL: String, via: [String])
+    /// Makes etcd's user root, with the password that the spec names, and has etcd ask everybody for a user.
+    case enableAuthentication(via: [String])
+    /// Gives root the password that the spec names.
+    case changeRootPassword(via: [String])
+    /// Has the cluster go back to the minor release before its own, so that members can.
+    case enableDowngrade(to: EtcdLevel, via: [String])
+    case cancelDowngrade(via: [String])
+    case deleteData
+    /// Removes the cluster's object: nothing else is left to do.
+    case forget
+
+    /// The kind's name, for logs, events and failures.
+    public var name: String { self.id.kind.rawValue }
+
+    /// What `status.blocked` calls the action: the same for each attempt. For people only; see ``retryID``.
+    public var retryKey: String {
+        switch self {
+        case .compact: self.name
+        case .takeSnapshot(let name, _, _): "\(self.name) \(name)"
+        case .issueCertificates, .removeSnapshots, .clearRemoved: self.name
+        default: self.description
+        }
+    }
+
+    /// The action and its object, for people: `AddLearner orders-4`.
+    public var description: String {
+        switch self {
+        case .provision(let members, let hosts, _):
+            "Provision "
+                + members.map { member in hosts[member].map { "\(member) on \($0)" } ?? member }.joined(separator: ", ")
+        case .takeOver(let processes): "TakeOver \(processes.keys.sorted().joined(separator: ", "))"
+        case .start(let members): "Start \(members.map(\.name).joined(separator: ", "))"
+        case .stop(let members, _): "Stop \(members.joined(separator: ", "))"
+        case .restart(let member, let changes, _): "Restart \(member.name) \(changes)"
+        case .retire(let member, _): "MoveAside \(member)"
+        case .addLearner(let member, _, _): "AddLearner \(member)"
+        case .promote(let member, _, _): "Promote \(member)"
+        case .removeMember(let member, _, _): "RemoveMember \(member)"
+        case .moveLeader(let to, _, _): "MoveLeader to \(to)"
+        case .compact(let revision, _): "Compact at revision \(revision)"
+        case .defragment(let member, _): "Defragment \(member)"
+        case .disarmNoSpace: "Disarm NOSPACE"
+        case .takeSnapshot(let name, let labels, _): "TakeSnapshot \(name) from \(labels.member)"
+        case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
+        case .clearRemoved(let data): "ClearRemoved \(data.words)"
+        case .discardStagedData: self.name
+        case .proveSnapshot(let manifest, _, _): "ProveSnapshot \(manifest.name)"
+        case .resolveTarget(let question): "ResolveTarget \(question.key)"
+        case .restore(let member, let uri, _): "Restore \(member) from \(uri ?? RestoreOptions.leftovers)"
+        case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to follow the present one"
+        case .changeAuthority(let id): "ChangeAuthority to \(id)"
+        case .removeAuthority(let id): "RemoveAuthority \(id)"
+        case .issueCertificates(let members, _): "IssueCertificates for \(members.joined(separator: ", "))"
+        case .updatePeerURL(let member, _, let url, _): "UpdatePeerURL of \(member) to \(url)"
+        case .enableAuthentication: "EnableAuthentication"
+        case .changeRootPassword: "ChangeRootPassword"
+        case .enableDowngrade(let level, _): "EnableDowngrade to \(level)"
+        case .cancelDowngrade: "CancelDowngrade"
+        case .deleteData: "DeleteData"
+        case .forget: "Forget"
+        }
+    }
+
+    /// The snapshots that will be gone.
+    package var removedSnapshots: [SnapshotManifest] {
+        if case .removeSnapshots(let manifests) = self { manifests } else { [] }
+    }
+
+    /// All names where they are few; else the first, the last, and how many.
+    package static func names(of snapshots: [SnapshotManifest]) -> String {
+        guard snapshots.count > 5, let first = snapshots.first, let last = snapshots.last else {
+            return snapshots.map(\.name).joined(separator: ", ")
+        }
+        return "\(first.name) to \(last.name), \(snapshots.count) in all"
+    }
+}
+
+/// What a member is started with.
+public struct MemberStart: Sendable, Hashable {
+    public var name: String
+    public var options: StartOptions
+    public var engine: EngineChoice
+
+    public init(name: String, options: StartOptions, engine: EngineChoice) {
+        self.name = name
+        self.options = options
+        self.engine = engine
+    }
+}
+
+/// What a restore brings back, and as which cluster.
+public struct RestoreOptions: Sendable, Hashable {
+    /// What a restore without a snapshot is made from.
+    package static let leftovers = "what is left of the members"
+
+    /// The token of the new cluster.
+    public var token: String
+    /// The hexadecimal SHA-256 that the snapshot's database image must have; unchecked when nil.
+    public var sha256: String?
+    /// The id, hexadecimal, of the cluster that the snapshot is of; empty where that is not known.
+    public var snapshotClusterID = ""
+    /// The highest revision that was seen of the cluster before; 0 for none.
+    public var lastSeen: Int64 = 0
+    /// The name of the database that was built for the restore; nil if none was. The fields below build it again if it is gone.
+    public var staged: String?
+    /// The revision that the plan promised, and where its parts came from: a sentence each.
+    public var revision: Int64 = 0
+    public var sources: [String] = []
+    /// See ``TargetQuestion``.
+    public var from: String?
+    public var allowsDamagedLog = false
+    /// The point that is restored. Any but the latest needs the archive of the snapshot's cluster.
+    public var target = RestoreTarget.latest
+    /// Members' places that a restore moved aside, which are all that is brought back; else empty.
+    public var aside: [String] = []
+    /// The lost cluster whose surviving data is restored as well; nil restores the snapshot alone.
+    public var lostCluster: LostCluster?
+
+    public struct LostCluster: Sendable, Hashable {
+        /// Hexadecimal.
+        public var id: String
+        /// Where the data of its members was moved to.
+        public var survivors: [String]
+
+        public init(id: String, survivors: [String]) {
+            self.id = id
+            self.survivors = survivors
+        }
+    }
+
+    public init(token: String, sha256: String?) {
+        self.token = token
+        self.sha256 = sha256
+    }
+}
+
+/// The result of an action.
+public enum Outcome: Sendable, Hashable {
+    case done
+    case movedAside(path: String?)
+    case snapshot(SnapshotManifest)
+    case resolved(TargetResolution)
+    case verified(SnapshotProof)
+}
+
+/// An action that failed. It may have taken effect all the same: the next observation shows.
+public struct ActionError: Error, Hashable, CustomStringConvertible {
+    /// The reason when etcd refuses a change that it will soon accept: a wait, not a failure.
+    public static let tooEarly = "TooEarly"
+    /// The reason when a backup store does not answer.
+    public static let storeAway = "StoreUnavailable"
+    /// The reason when the sources of a restore no longer yield its data, so that trying again is of no use.
+    public static let unrestorable = "Unrestorable"
+
+    /// The reason when a background job was cancelled because it made no progress.
+    public static let stalled = "Stalled"
+
+    public var action: String
+    /// One word in CamelCase: `EngineMissing`, `NoPort`, `Unreachable`.
+    public var reason: String
+    public var message: String
+
+    public init(action: String, reason: String, message: String) {
+        self.action = action
+        self.reason = reason
+        self.message = message
+    }
+
+    public var description: String { "\(self.action): \(self.message)" }
+}
+
+extension [RemovedData] {
+    /// All paths where they are few; else how many; and how much there is.
+    package var words: String {
+        let bytes = self.reduce(0) { $0 + $1.bytes }
+        let names = self.count > 5 ? "\(self.count) directories in removed/" : self.map(\.path).joined(separator: ", ")
+        return "\(names) (\(bytes >> 20) MiB)"
+    }
+}
+
+extension BackupError {
+    package var reason: String {
+        switch self.code {
+        case .incomplete: "SnapshotIncomplete"
+        case .damaged: "SnapshotDamaged"
+        case .notFound: "SnapshotNotFound"
+        case .refused: "Refused"
+        case .conflict: "StoreChanged"
+        case .unavailable: ActionError.storeAway
+        case .denied: "StoreDenied"
+        case .full: "StoreFull"
+        case .disk: "DiskFailed"
+        }
+    }
+}

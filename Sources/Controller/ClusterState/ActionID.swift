@@ -1,0 +1,94 @@
+internal import Backups
+internal import Domain
+internal import Runtimes
+
+/// Identifies an action across turns: its kind and what it acts on, without endpoints, times and wording.
+public struct ActionID: Sendable, Hashable {
+    /// The raw values are part of event reasons, such as `AddLearnerFailed`.
+    public enum Kind: String, Sendable, Hashable {
+        case provision = "Provision"
+        case takeOver = "TakeOver"
+        case start = "Start"
+        case stop = "Stop"
+        case restart = "Restart"
+        case retire = "Retire"
+        case addLearner = "AddLearner"
+        case promote = "Promote"
+        case removeMember = "RemoveMember"
+        case moveLeader = "MoveLeader"
+        case compact = "Compact"
+        case defragment = "Defragment"
+        case disarmNoSpace = "DisarmNoSpace"
+        case takeSnapshot = "TakeSnapshot"
+        case removeSnapshots = "RemoveSnapshot"
+        case clearRemoved = "ClearRemoved"
+        case discardStagedData = "DiscardStagedData"
+        case proveSnapshot = "ProveSnapshot"
+        case resolveTarget = "ResolveTarget"
+        case restore = "Restore"
+        case makeAuthority = "MakeAuthority"
+        case changeAuthority = "ChangeAuthority"
+        case removeAuthority = "RemoveAuthority"
+        case issueCertificates = "IssueCertificates"
+        case updatePeerURL = "UpdatePeerURL"
+        case enableAuthentication = "EnableAuthentication"
+        case changeRootPassword = "ChangeRootPassword"
+        case enableDowngrade = "EnableDowngrade"
+        case cancelDowngrade = "CancelDowngrade"
+        case deleteData = "DeleteData"
+        case forget = "Forget"
+    }
+
+    public var kind: Kind
+    /// Names of members and snapshots, versions, revisions: whatever distinguishes two actions of this kind.
+    public var subjects: [String]
+
+    public init(_ kind: Kind, _ subjects: [String] = []) {
+        self.kind = kind
+        self.subjects = subjects
+    }
+}
+
+extension Action {
+    public var id: ActionID {
+        switch self {
+        case .provision(let members, let hosts, _): ActionID(.provision, members.flatMap { [$0, hosts[$0] ?? ""] })
+        case .takeOver(let processes): ActionID(.takeOver, processes.keys.sorted())
+        case .start(let members): ActionID(.start, members.map(\.name))
+        case .stop(let members, _): ActionID(.stop, members)
+        case .restart(let member, _, _): ActionID(.restart, [member.name, member.engine.type.rawValue, member.engine.version])
+        case .retire(let member, _): ActionID(.retire, [member])
+        case .addLearner(let member, _, _): ActionID(.addLearner, [member])
+        case .promote(let member, _, _): ActionID(.promote, [member])
+        case .removeMember(let member, _, _): ActionID(.removeMember, [member])
+        case .moveLeader(let member, _, _): ActionID(.moveLeader, [member])
+        case .compact(let revision, _): ActionID(.compact, [String(revision)])
+        case .defragment(let member, _): ActionID(.defragment, [member])
+        case .disarmNoSpace: ActionID(.disarmNoSpace)
+        case .takeSnapshot(let name, _, _): ActionID(.takeSnapshot, [name])
+        case .removeSnapshots(let manifests): ActionID(.removeSnapshots, manifests.map(\.name))
+        case .clearRemoved(let data): ActionID(.clearRemoved, data.map(\.path))
+        case .discardStagedData: ActionID(.discardStagedData)
+        case .proveSnapshot(let manifest, _, _): ActionID(.proveSnapshot, [manifest.name])
+        case .resolveTarget(let question): ActionID(.resolveTarget, [question.asker] + question.identity)
+        case .restore(let member, let uri, _): ActionID(.restore, [member, uri ?? ""])
+        case .makeAuthority(_, let signs): ActionID(.makeAuthority, [String(signs)])
+        case .changeAuthority(let id): ActionID(.changeAuthority, [id])
+        case .removeAuthority(let id): ActionID(.removeAuthority, [id])
+        case .issueCertificates(let members, _): ActionID(.issueCertificates, members)
+        case .updatePeerURL(let member, _, let url, _): ActionID(.updatePeerURL, [member, url])
+        case .enableAuthentication: ActionID(.enableAuthentication)
+        case .changeRootPassword: ActionID(.changeRootPassword)
+        case .enableDowngrade(let level, _): ActionID(.enableDowngrade, ["\(level)"])
+        case .cancelDowngrade: ActionID(.cancelDowngrade)
+        case .deleteData: ActionID(.deleteData)
+        case .forget: ActionID(.forget)
+        }
+    }
+
+    /// The key under which failures are counted. For some kinds the subjects change with each attempt, and are left out.
+    public var retryID: ActionID {
+        let id = self.id
+        return [.compact, .issueCertificates, .removeSnapshots, .clearRemoved].contains(id.kind) ? ActionID(id.kind) : id
+    }
+}

@@ -1,0 +1,48 @@
+/// Members' data, compared at one revision: their answers to `HashKV`.
+public struct DataComparison: Sendable, Hashable {
+    /// Each comparison of a cluster has its own.
+    public var number: Int
+    public var revision: Int64
+    /// By the voter's id: a new member may get the name of one that went, but never its id.
+    public var hashes: [UInt64: UInt32]
+    /// Why not all voters could be compared. Then it shows nothing.
+    public var failure: String?
+
+    public init(number: Int, revision: Int64, hashes: [UInt64: UInt32], failure: String? = nil) {
+        self.number = number
+        self.revision = revision
+        self.hashes = hashes
+        self.failure = failure
+    }
+
+    public enum Verdict: Sendable, Hashable {
+        case same
+        /// These differ from a majority, which agrees. Sorted.
+        case differ([UInt64])
+        /// No majority agrees.
+        case split
+    }
+
+    /// Nil where it failed.
+    public var verdict: Verdict? {
+        guard self.failure == nil, !self.hashes.isEmpty else { return nil }
+        var counts: [UInt32: Int] = [:]
+        for hash in self.hashes.values { counts[hash, default: 0] += 1 }
+        guard counts.count > 1 else { return .same }
+        guard let right = counts.first(where: { $0.value >= self.hashes.count / 2 + 1 })?.key else {
+            return .split
+        }
+        return .differ(self.hashes.filter { $0.value != right }.keys.sorted())
+    }
+}
+
+/// What `HashKV` shows of voters that run different engines or releases, or of which some belong to an adopted cluster.
+public enum MigrationResult: Sendable, Hashable {
+    /// The first comparison of these members is running.
+    case pending
+    case same
+    /// With the names of the members that agree with each other.
+    case differ(revision: Int64, groups: [[String]])
+    /// Why they could not be compared: a sentence without its full stop.
+    case failed(String)
+}

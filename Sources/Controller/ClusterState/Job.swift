@@ -1,0 +1,56 @@
+public import Platform
+public import Resources
+
+/// An action that is running beside the reconcile loop, as `decide` sees it.
+public struct Job: Sendable, Hashable {
+    public var action: Action
+    public var startedAt: Timestamp
+    /// Whether it waits for the jobs of other clusters. See ``JobRunner``.
+    public var isQueued = false
+    /// The time since it was launched or last reported progress.
+    public var idleTime = Duration.zero
+    /// The last report.
+    public var progress: ActionProgress?
+    /// The progress to show. It changes at most once a second, because each change is written to the state store.
+    public var sample: ProgressSample?
+
+    public init(_ action: Action, startedAt: Timestamp) {
+        self.action = action
+        self.startedAt = startedAt
+    }
+
+    package func status(as kind: JobKind) -> JobStatus {
+        var status = JobStatus(type: kind, target: self.target, startedAt: self.startedAt)
+        status.message = self.isQueued ? "queued behind the jobs of other clusters" : self.sample?.text ?? ""
+        status.doneBytes = self.sample?.progress.done
+        status.totalBytes = self.sample?.progress.total
+        status.bytesPerSecond = self.sample?.bytesPerSecond
+        return status
+    }
+
+    private var target: String {
+        switch self.action {
+        case .removeSnapshots(let manifests): Action.names(of: manifests)
+        case .resolveTarget(let question) where question.asker.isEmpty: "spec.bootstrap.restore"
+        default: self.action.id.subjects.first ?? ""
+        }
+    }
+}
+
+extension Action {
+    /// The kind of background job that carries the action out; nil for an action that is carried out within a turn.
+    public var jobKind: JobKind? {
+        switch self {
+        case .takeSnapshot: .snapshot
+        case .proveSnapshot: .verification
+        case .removeSnapshots: .retention
+        case .defragment: .defragmentation
+        case .resolveTarget, .restore: .restore
+        default: nil
+        }
+    }
+
+    /// Whether its job may be cancelled and forgotten while it is still blocked in a call. Not so for the job that writes a
+    /// member's data: if it continued later, it could put that data into the member of another restore.
+    package var canBeAbandoned: Bool { self.id.kind != .restore }
+}

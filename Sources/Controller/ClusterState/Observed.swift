@@ -1,0 +1,167 @@
+public import Backups
+public import EtcdWire
+public import Platform
+public import Resources
+public import Runtimes
+
+/// A cluster as it was found just now: what runs, what each member answered, what etcd's own member list says, and which
+/// snapshots are whole. Nothing in it is remembered.
+public struct ObservedCluster: Sendable, Hashable {
+    /// Every member that has a place on the machine, sorted by name.
+    public var processes: [MemberProcess] = []
+    /// The machines that members can be placed on; empty where all are on the controller's.
+    public var hosts: [Host] = []
+    /// Directories where members of this cluster would be, and which are not known to be its own: a sentence each.
+    public var strangers: [String] = []
+    /// Names that no new member may get, beside those of the members that are there.
+    public var takenNames: Set<String> = []
+    /// What was moved aside of its members; nil when that is not known.
+    public var removed: RemovedListing?
+    /// See ``RuntimeReader/volumes(of:)``.
+    public var volumes: VolumeSight?
+    /// Every running member, sorted by name, with its answer.
+    public var probes: [MemberProbe] = []
+    /// The member list as the leader gave it; nil when there is no leader or it did not answer.
+    public var membership: ObservedMembership?
+    /// What the leader says to a controller that is none of its users: it tells it how it is, and refuses changes.
+    public var userRefusal: String?
+    /// Whether authentication is enabled. Nil where no leader said so, and where it makes no difference: members are asked
+    /// where the spec has `auth`.
+    public var isAuthEnabled: Bool?
+    /// Nil where the spec has no `auth`, or nobody looked.
+    public var root: RootObservation?
+    /// The cluster that `spec.bootstrap.adopt` names; nil where the spec names none.
+    public var adopted: AdoptedObservation?
+    /// Members of etcd that run where this cluster's would, and are in nobody's care; looked for where the spec adopts a
+    /// cluster in place.
+    public var found: [FoundProcess] = []
+    /// The alarms that are raised; nil when they are not known.
+    public var alarms: [AlarmMember]?
+    /// The last comparison of members' data; nil where there was none yet.
+    public var comparison: DataComparison?
+    /// Whether voters of different engines or releases have the same data. Nil if all are alike, and in a plan.
+    public var migration: MigrationResult?
+    /// Why members cannot be restarted with the engine of the spec. Only a plan looks: a restart checks it by itself.
+    public var engineRefusal: String?
+    /// Nil when the cluster has no backup store, or it could not be read.
+    public var snapshots: SnapshotListing?
+    /// The state of the log's archive; nil when the spec asks for none.
+    public var archive: ArchiveObservation?
+    /// The segments of the cluster's WAL archives in the backup store.
+    public var archives = ArchiveListing()
+    /// The cluster's certificate authorities, oldest first; nil when they are not known.
+    public var authorities: [AuthorityStatus]? = []
+    /// Why they are not.
+    public var authorityFailure: String?
+    /// When certificates that the spec names end, by file.
+    public var certificateFiles: [String: Timestamp] = [:]
+    /// Why the processes are not known. Then nothing may be concluded from their absence.
+    public var runtimeFailure: String?
+    /// Why the snapshots are not known.
+    public var backupFailure: String?
+    /// What is wrong with the backup store. ``snapshots`` may be known all the same, from before.
+    public var storeTrouble: StoreTrouble?
+    /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
+    /// their time tells how old they are.
+    public var figures: [String: MemberFigures] = [:]
+
+    public init() {}
+}
+
+/// The segments of a cluster's WAL archives, as the backup store last listed them.
+public struct ArchiveListing: Sendable, Hashable {
+    public var segments: [SegmentSummary] = []
+    /// Whether they were listed after the last change to the snapshots. Retention waits for that.
+    public var isCurrent = true
+    /// Why the last attempt to list them failed.
+    public var failure: String?
+
+    public init() {}
+}
+
+/// Why a backup store cannot be read, and since when.
+public struct StoreTrouble: Sendable, Hashable {
+    public var error: BackupError
+    /// Nil where nobody remembers.
+    public var since: Timestamp?
+    /// When the store last said what it has.
+    public var listedAt: Timestamp?
+    /// When the store was asked that gave this answer; nil where that was just now.
+    public var askedAt: Timestamp?
+
+    public init(_ error: BackupError, since: Timestamp? = nil, listedAt: Timestamp? = nil, askedAt: Timestamp? = nil) {
+        self.error = error
+        self.since = since
+        self.listedAt = listedAt
+        self.askedAt = askedAt
+    }
+}
+
+/// What one running member answered to one status call.
+public struct MemberProbe: Sendable, Hashable {
+    public var name: String
+    /// Nil when it did not answer in time.
+    public var status: StatusResponse?
+    public var failure: String?
+    /// The newest authority, when this member was seen to work with it: it let in a client with a certificate by it and, if its
+    /// own is by it already, was believed by one that knows no other.
+    public var provenAuthority: String?
+    /// Whether it runs, and refuses the controller: they do not accept each other's certificates, or it wants a user.
+    public var isRefusal = false
+    /// Whether it refuses because etcd's users are on, and the controller is none.
+    public var needsUser = false
+    /// Whether it was seen to reach a quorum all the same; see ``LiveHands``.
+    public var reachesQuorum = false
+
+    public init(name: String, status: StatusResponse?, failure: String? = nil) {
+        self.name = name
+        self.status = status
+        self.failure = failure
+    }
+}
+
+/// etcd's own member list, as the leader gave it.
+public struct ObservedMembership: Sendable, Hashable {
+    public var clusterID: UInt64
+    /// Sorted by id.
+    public var members: [Member]
+
+    public init(clusterID: UInt64, members: [Member]) {
+        self.clusterID = clusterID
+        self.members = members
+    }
+}
+
+/// What users asked for beside the spec: the objects of this cluster that are not finished, oldest first.
+public struct Requests: Sendable, Hashable {
+    public var snapshots: [EtcdSnapshot] = []
+    public var restores: [EtcdRestore] = []
+
+    public init() {}
+
+    /// Of all objects, those that concern a cluster and are not finished.
+    public init(of cluster: EtcdCluster, snapshots: some Sequence<EtcdSnapshot>, restores: some Sequence<EtcdRestore>) {
+        let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: cluster.metadata.namespace, name: cluster.metadata.name)
+        self.snapshots = snapshots.filter { $0.waitingCluster == key }
+        self.restores = restores.filter { $0.waitingCluster == key }
+    }
+}
+
+extension EtcdSnapshot {
+    /// The key of the cluster that has this to do; nil once it is finished, or was deleted before it began.
+    package var waitingCluster: String? {
+        guard self.status.phase == .pending || self.status.phase == .inProgress else { return nil }
+        if self.status.phase == .pending, self.metadata.deletionTimestamp != nil { return nil }
+        return ObjectKey.key(plural: EtcdCluster.plural, namespace: self.metadata.namespace, name: self.spec.clusterRef)
+    }
+}
+
+extension EtcdRestore {
+    /// The key of the cluster that has this to do; nil once it is finished, or was deleted before it began.
+    package var waitingCluster: String? {
+        guard self.status.phase != .succeeded, self.status.phase != .failed else { return nil }
+        let hasBegun = self.status.phase != .pending && self.status.phase != .awaitingApproval
+        if !hasBegun, self.metadata.deletionTimestamp != nil { return nil }
+        return ObjectKey.key(plural: EtcdCluster.plural, namespace: self.metadata.namespace, name: self.spec.clusterRef)
+    }
+}

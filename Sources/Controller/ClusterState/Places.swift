@@ -1,0 +1,158 @@
+public import Backups
+internal import Platform
+public import Resources
+public import Runtimes
+internal import YAML
+
+/// Where a cluster's things are on this machine. Relative paths of the spec start at the directory recorded when the
+/// cluster was made, so that they mean the same wherever the controller is started.
+public struct Places: Sendable, Hashable {
+    public var cluster: ClusterPlace
+    /// Where snapshots are kept.
+    public var backups: BackupPlace
+    /// The snapshot store's directory; for a bucket, the local directory that has the spool.
+    package let backupDirectory: String
+    /// Whether members are asked for the hash of their keys when a snapshot is taken, to prove it by.
+    package let comparesKeys: Bool
+    /// The cluster that is adopted or was, with absolute paths: its users and its authority stay.
+    public let adopted: AdoptSpec?
+    let base: String
+
+    /// Where the archives of the cluster's log are read: beside the snapshots.
+    package var archives: String { "\(self.backups.path)/archive" }
+    /// The directory in which they are written. From there they are sent to a store that is elsewhere.
+    public var spool: String { "\(self.backupDirectory)/archive" }
+
+    /// Whose snapshots there are this cluster's, and on what terms it writes to the store.
+    public let snapshotOwner: SnapshotOwner
+
+    /// - Parameter base: Where relative paths start if nothing was recorded yet.
+    public init(_ cluster: EtcdCluster, base: String = "/") {
+        let name = cluster.metadata.name
+        let base = cluster.metadata.annotations[baseDirectoryAnnotation] ?? base
+        self.base = base
+        self.adopted = cluster.adoptedSource.map { AdoptSpec($0, base: base) }
+        let own = cluster.metadata.annotations[directoryNameAnnotation] ?? name
+        let spec = cluster.spec
+        self.comparesKeys = spec.backup?.verification?.level == .restore
+        self.cluster = ClusterPlace(
+            name: name, dataDirectory: absolutePath(spec.runtime.process.dataDirectory ?? "./data/\(own)", from: base),
+            host: spec.runtime.process.host,
+            engine: EngineChoice(
+                type: spec.engine.kind, version: spec.engine.version,
+                binaryDirectory: spec.engine.binaryDirectory.map { absolutePath($0, from: base) }))
+        self.cluster.namespace = cluster.metadata.namespace
+        self.cluster.uid = cluster.metadata.uid
+        self.cluster.clusterID = cluster.status.clusterID
+        self.cluster.token = cluster.status.token
+        self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
+        self.cluster.ports = spec.runtime.ports
+        self.cluster.usesHosts = spec.runtime.hosts != nil
+        self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
+        let secrets = [spec.tls?.client, spec.tls?.peer].compactMap { $0?.secret?.name }
+        if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }
+        let store = spec.backup?.store
+        self.backupDirectory = absolutePath(
+            store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", from: base)
+        self.backups =
+            store?.s3.map { .s3(S3Place($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
+        self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
+    }
+
+    /// The file with the password of etcd's user root; nil where the spec names none.
+    public func rootPasswordFile(_ auth: AuthSpec?) -> String? {
+        auth?.rootPasswordFile.map { absolutePath($0, from: self.base) }
+    }
+
+    package func absolute(_ files: CertificateFiles) -> CertificateFiles {
+        CertificateFiles(
+            files, base: files.secret.map { SecretFile.directory(of: $0.name, in: self.cluster.namespace) } ?? self.base)
+    }
+}
+
+extension EtcdCluster {
+    fileprivate var adoptedSource: AdoptSpec? {
+        if let adoptee { return adoptee }
+        guard let adoption = self.status.adoption, adoption.completedAt != nil else { return nil }
+        return self.spec.bootstrap?.adopt ?? adoption.source
+    }
+}
+
+extension SnapshotOwner {
+    fileprivate init(_ cluster: EtcdCluster, at place: ClusterPlace, store: BackupPlace) {
+        self.init(uid: place.uid, key: place.key, clusterID: place.clusterID)
+        let (spec, status) = (cluster.spec, cluster.status)
+        self.writer.term = place.term ?? 0
+        self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
+        guard let backup = spec.backup else { return }
+        // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
+        let hasChosenData =
+            spec.bootstrap?.restore != nil || spec.bootstrap?.adopt != nil || status.operation?.type == .restore
+            || status.lastRestore != nil
+        self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
+        // A cluster that is still waiting to be created takes nothing from another.
+        self.claimsStore = status.token != nil || status.clusterID != nil
+    }
+}
+
+extension CertificateFiles {
+    fileprivate init(_ files: CertificateFiles, base: String) {
+        self.init(
+            certFile: absolutePath(files.certFile, from: base), keyFile: absolutePath(files.keyFile, from: base),
+            caFile: files.caFile.map { absolutePath($0, from: base) })
+    }
+}
+
+extension AdoptSpec {
+    fileprivate init(_ spec: AdoptSpec, base: String) {
+        self = spec
+        self.client = spec.client.map { CertificateFiles($0, base: base) }
+        self.authority = spec.authority.map { CertificateFiles($0, base: base) }
+        self.passwordFile = spec.passwordFile.map { absolutePath($0, from: base) }
+    }
+}
+
+extension PodPlace {
+    fileprivate init(_ spec: KubernetesRuntimeSpec) {
+        // Without a name it is the controller's own image: whoever makes the pods knows that.
+        self.init(image: spec.image ?? "", storageSize: spec.storage.size)
+        self.agentImagePullPolicy = spec.imagePullPolicy?.rawValue
+        self.storageClass = spec.storage.storageClass
+        self.resources = spec.resources?.json
+        self.affinity = spec.affinity?.json
+        self.topologySpreadConstraints = spec.topologySpreadConstraints?.json
+        self.tolerations = spec.tolerations?.json
+        self.nodeSelector = spec.nodeSelector.isEmpty ? nil : Self.json(spec.nodeSelector)
+        self.imagePullSecrets = spec.imagePullSecrets?.json
+        self.securityContext = spec.securityContext?.json
+        self.priorityClassName = spec.priorityClassName
+        self.serviceAccountName = spec.serviceAccountName
+        self.labels = spec.labels
+        self.annotations = spec.annotations
+        self.clientServiceType = spec.clientService.type.rawValue
+        self.clientServiceAnnotations = spec.clientService.annotations
+    }
+
+    private static func json(_ labels: [String: String]) -> String {
+        let entries = labels.sorted { $0.key < $1.key }.map { ($0.key, Node.string($0.value)) }
+        return String(decoding: Node.mapping(Mapping(entries)).json(), as: UTF8.self)
+    }
+}
+
+extension S3Place {
+    fileprivate init(_ spec: S3StoreSpec, of cluster: ObjectMeta, base: String) {
+        self.init(
+            endpoint: spec.endpoint ?? "", bucket: spec.bucket,
+            // So that clusters of one bucket keep apart.
+            prefix: spec.prefix ?? "\(cluster.namespace)/\(cluster.name)", region: spec.region ?? "",
+            credentialsFile: spec.credentialsFile.map { Self.file($0, base) },
+            addressing: spec.addressing.map { $0 == .path ? .path : .host },
+            caFile: spec.caFile.map { Self.file($0, base) })
+        self.credentialsSecret = spec.credentialsSecret.map { SecretName(namespace: cluster.namespace, name: $0.name) }
+    }
+
+    /// Whoever reads the files knows what `~/` is.
+    private static func file(_ path: String, _ base: String) -> String {
+        path.hasPrefix("~/") ? path : absolutePath(path, from: base)
+    }
+}

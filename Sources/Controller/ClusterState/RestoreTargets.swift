@@ -1,0 +1,135 @@
+public import Backups
+public import Domain
+public import Platform
+
+/// The target of a restore, and the data to reach it from.
+public struct TargetQuestion: Sendable, Hashable {
+    /// The restore that asks; empty for a cluster that is to be created.
+    public var asker: String
+    public var target: RestoreTarget
+    /// The cluster's own snapshots, oldest first, and why those that verification found damaged cannot be used.
+    public var snapshots: [SnapshotManifest]
+    public var damagedSnapshots: [String: String] = [:]
+    /// The cluster that the restore replaces, hexadecimal; empty if there is none, or its id is not known.
+    public var clusterID: String
+    /// Whether the target `latest` includes the WAL archive and `survivors`. Otherwise it is a snapshot alone.
+    public var includesLaterWrites = false
+    /// The data directories of the members of a cluster that lost its quorum.
+    public var survivors: [String] = []
+    /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
+    public var from: String?
+    /// Member directories that a restore moved aside. If there are any, no backup is read.
+    public var aside: [String] = []
+    /// Whether the restore may end at damage in a log or at a gap in the archive.
+    public var allowsDamagedLog = false
+    /// Whether the restored data is kept for the restore. Otherwise this is a preview, which keeps nothing.
+    public var stagesData = false
+    /// The releases that the members of the replaced cluster reported last.
+    public var releases: [String] = []
+
+    public init(asker: String, target: RestoreTarget, snapshots: [SnapshotManifest], clusterID: String, from: String? = nil) {
+        self.asker = asker
+        self.target = target
+        self.snapshots = snapshots
+        self.clusterID = clusterID
+        self.from = from
+    }
+
+    /// Identifies the question, while snapshots come and go.
+    var identity: [String] {
+        let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
+        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
+    }
+
+    /// The question, for people.
+    public var key: String {
+        let source =
+            !self.aside.isEmpty
+            ? "from the data that was moved aside" : self.from.map { "from \($0)" } ?? "of cluster \(self.clusterID)"
+        let survivors = self.survivors.isEmpty ? "" : ", with the data of its members"
+        return "\(self.target) \(source)\(survivors)\(self.stagesData ? "" : ", as a preview")"
+    }
+}
+
+/// The result of a ``TargetQuestion``.
+public struct TargetAnswer: Sendable, Hashable {
+    /// The action that asked.
+    public var question: ActionID
+    public var resolution: TargetResolution
+    /// When it was found.
+    public var time: Timestamp
+
+    package init(question: ActionID, resolution: TargetResolution, time: Timestamp) {
+        self.question = question
+        self.resolution = resolution
+        self.time = time
+    }
+}
+
+/// Whether a target can be restored. A refusal is a result, not a failed action: nothing is wrong with the cluster.
+public enum TargetResolution: Sendable, Hashable {
+    case restorable(ResolvedTarget)
+    /// With the cause, and a remedy where there is one.
+    case refused(String)
+}
+
+/// What a restore to a target yields, found by doing it on a copy.
+public struct ResolvedTarget: Sendable, Hashable {
+    public var revision: Int64
+    /// A time by which that revision had been written; nil if no source records one.
+    public var writtenBy: Timestamp?
+    /// The highest revision that the sources hold or imply. The new cluster continues above it.
+    public var highestRevision: Int64 = 0
+    /// The snapshot that it begins with; nil where logs and members' data have everything.
+    public var snapshot: SnapshotManifest?
+    /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.
+    public var clusterID = ""
+    /// What the target means: one sentence.
+    public var meaning: String
+    /// When the revision was current, and what shows that: a sentence each.
+    public var timing: [String] = []
+    /// Which source has which part, and what is left out: a sentence each.
+    public var sources: [String] = []
+    /// Backups that are damaged or not used, though the target does not exclude them: a sentence each.
+    public var omitted: [String] = []
+    /// Whether any of it comes from the data of the lost cluster's members.
+    public var usesSurvivors = false
+    /// Whether authentication is enabled in the restored data.
+    public var isAuthEnabled = false
+    /// The size of the restored database, in bytes.
+    public var sizeBytes: Int64 = 0
+    /// The name under which the restored database is kept; nil for a preview.
+    public var staged: String?
+
+    public init(revision: Int64, snapshot: SnapshotManifest?, meaning: String) {
+        self.revision = revision
+        self.snapshot = snapshot
+        self.meaning = meaning
+    }
+}
+
+extension RestoreTarget {
+    package var detail: String {
+        switch self {
+        case .latest: "latest"
+        case .revision(let revision): "revision:\(revision)"
+        case .time(let time): "time:\(time.rfc3339)"
+        case .beforeDelete(let key): "beforeDelete:\(key)"
+        }
+    }
+
+    package init?(detail: String) {
+        guard detail != "latest" else {
+            self = .latest
+            return
+        }
+        guard let colon = detail.firstIndex(of: ":") else { return nil }
+        let value = String(detail[detail.index(after: colon)...])
+        switch detail[..<colon] {
+        case "revision": self = .revision(Int64(value) ?? 0)
+        case "time": self = .time(Timestamp(rfc3339: value) ?? Timestamp(nanoseconds: 0))
+        case "beforeDelete": self = .beforeDelete(value)
+        default: return nil
+        }
+    }
+}

@@ -1,0 +1,63 @@
+/// How the controller comes in as etcd's user root, where the spec has `auth`.
+public struct RootObservation: Sendable, Hashable {
+    public enum Login: Sendable, Hashable {
+        /// Nobody answered.
+        case untried
+        /// With the password that the spec names, or because nobody is asked for one.
+        case asSpecified
+        /// With an earlier password, or by certificate alone.
+        case otherwise
+        /// Not at all.
+        case refused
+    }
+
+    public var login = Login.untried
+    /// Why the password that the spec names cannot be used: a sentence without its full stop.
+    public var failure: String?
+    /// Whether it is kept, for the time when the spec names another.
+    public var isKept = true
+
+    public init() {}
+}
+
+/// The passwords of root that a controller knows. Description and mirror leave them out.
+public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectable {
+    /// What the spec names, or why that cannot be used.
+    public var wanted: Result<String, ActionError>
+    /// What was kept, newest first. Root may still have one of them, and so may data that is restored.
+    public var kept: [String]
+
+    public init(wanted: Result<String, ActionError>, kept: [String]) {
+        self.wanted = wanted
+        self.kept = kept
+    }
+
+    public var description: String { "passwords of root" }
+    public var customMirror: Mirror { Mirror(self, children: []) }
+
+    /// All of them, those first that are most likely right.
+    package var all: [String] {
+        guard let wanted = try? self.wanted.get() else { return self.kept }
+        return [wanted] + self.kept.filter { $0 != wanted }
+    }
+
+    /// Makes a password of what a file or a Secret has.
+    /// - Parameter place: Where it stands, for people.
+    public static func read(_ bytes: [UInt8], from place: String) throws(ActionError) -> String {
+        var bytes = bytes[...]
+        while bytes.last == 0x0A || bytes.last == 0x0D { bytes.removeLast() }
+        let refusal: String?
+        switch bytes.count {
+        case 0: refusal = "is empty"
+        // bcrypt reads no further, and etcd refuses more.
+        case 73...: refusal = "has \(bytes.count) bytes, and a password at most 72"
+        default:
+            refusal = bytes.contains { $0 < 0x20 } ? "has more than one line, or control characters" : nil
+        }
+        guard refusal == nil, let text = String(validating: bytes, as: UTF8.self) else {
+            throw ActionError(
+                action: "Password", reason: "BadPassword", message: "\(place) \(refusal ?? "is not UTF-8 text")")
+        }
+        return text
+    }
+}

@@ -1,0 +1,118 @@
+internal import Planning
+
+/// What the controller that acts tells of its clusters.
+extension Alert {
+    public static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups
+
+    /// A series for each cluster whose condition has this status. It stays the same one when another controller takes over.
+    /// - Parameter status: `true`, `false` or `unknown`.
+    private static func holds(_ type: String, _ status: String) -> String {
+        "max by (namespace, cluster) (quorate_cluster_condition{type='\(type)',status='\(status)'}) == 1"
+    }
+
+    // One trouble brings several conditions about. People are told of the first alone.
+
+    /// But for clusters without a majority that answers, or of which that is not known: those have alerts of their own.
+    private static let whileQuorate = " unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+
+    /// But for clusters where one of these conditions is True, or was within some minutes: what it leaves behind ends later.
+    /// - Parameter types: With `|` between them.
+    private static func unless(_ types: String, minutes: Int = 0) -> String {
+        let cause = "quorate_cluster_condition{type=~'\(types)',status='true'}"
+        return " unless on (namespace, cluster) (\(minutes == 0 ? cause : "max_over_time(\(cause)[\(minutes)m])") == 1)"
+    }
+
+    /// Only clusters that have served clients before, or had a quarter of an hour to begin.
+    private static let onceMade =
+        " and on (namespace, cluster) (quorate_member_database_size_bytes > 0 "
+        + "or quorate_cluster_quorate offset 15m == 0)"
+
+    /// Whether clients are served, and will be.
+    private static let ofService: [Alert] = [
+        Alert(
+            "QuorateNotActing", "absent(quorate_leader == 1)", minutes: 5, .warning,
+            "No controller acts: nobody replaces members or takes snapshots.",
+            advice: "Start one, or see in its log why it does not lead. Members go on without it.", part: "NotActing"),
+        Alert(
+            "EtcdQuorumLost", Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch"), minutes: 1,
+            .critical,
+            "No majority of the members answers: nothing can be written.",
+            advice: "Bring the missing members' machines back, or restore the cluster.", part: "Quorate"),
+        Alert(
+            "EtcdDataLost", Self.holds("DataLost", "true") + Self.whileQuorate, minutes: 1, .critical,
+            "A member's data directory is gone.",
+            advice: "Stop no member. Save what they still serve with a snapshot.", part: "DataLost"),
+        Alert(
+            "EtcdClusterMixed", Self.holds("ClusterIDMismatch", "true"), minutes: 1, .critical,
+            "Members of another cluster answer at its addresses.",
+            advice: "Stop writing until it is clear whose members these are.", part: "ClusterIDMismatch"),
+        Alert(
+            "EtcdAlarm", Self.holds("AlarmsActive", "true") + Self.unless("MemberDiffers"), minutes: 1, .critical,
+            "A member raised an alarm: its database is full, or its data is not that of the others.",
+            advice: "Raise the quota if the controller cannot make room; replace a member that is corrupt.",
+            part: "AlarmsActive"),
+        Alert(
+            "EtcdMemberDown",
+            Self.holds("Degraded", "true") + Self.whileQuorate
+                + Self.unless("DataLost|ClusterIDMismatch|AuthenticationRequired")
+                + " unless on (namespace, cluster) (\(Self.holds("Available", "unknown")))", minutes: 10, .warning,
+            "Fewer members are ready than the spec asks for: the next loss may stop the cluster.",
+            advice: "See what keeps the controller from replacing the member.", part: "Degraded"),
+        Alert(
+            "EtcdUnobserved", Self.holds("Available", "unknown") + Self.unless("AuthenticationRequired"), minutes: 10, .warning,
+            "The controller cannot see the members, and changes nothing.",
+            advice: "Let the controller reach the members' machines and addresses again.", part: "Available"),
+        Alert(
+            "EtcdControllerRefused", Self.holds("AuthenticationRequired", "true"), minutes: 5, .warning,
+            "The members refuse the controller: it takes no snapshots and changes no members.",
+            advice: "Give the controller the password of etcd's root.", part: "AuthenticationRequired"),
+        Alert(
+            "EtcdCertificateExpiry", Self.holds("CertificateExpiry", "true"), minutes: 5, .warning,
+            "A certificate expires soon, or has expired.",
+            advice: "Put a new one into the file that the condition names, or see what keeps the controller from issuing one.",
+            part: "CertificateExpiry"),
+    ]
+
+    /// One for each kind of trouble.
+    private static let ofTroubles: [Alert] = TroubleKind.all.map { kind in
+        let causes = Self.causes[kind.type] ?? ""
+        return Alert(
+            "Etcd\(kind.type)", Self.holds(kind.type, "true") + causes, minutes: causes == "" ? 0 : 5,
+            kind.type == "MemberDiffers" ? .critical : .warning, kind.summary, advice: kind.advice, part: kind.type)
+    }
+
+    /// What troubles come from, by their type. They have to last: the cause may be known a moment later, and one pause of a
+    /// member is no slow network.
+    private static let causes = [
+        "SlowCommits": Self.unless("SlowLog", minutes: 15),
+        "SlowNetwork": Self.whileQuorate,
+        "LeaderUnstable": Self.unless("SlowLog|SlowCommits|SlowNetwork|Overloaded", minutes: 15),
+        // Without a majority every write fails.
+        "Overloaded": " unless on (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m]) == 0)",
+        "LargeDatabase": Self.unless("AlarmsActive"),
+        "Fragmented": Self.unless("AlarmsActive|LargeDatabase"),
+    ]
+
+    private static let ofBackups: [Alert] = [
+        // Where none are wanted the condition is False too.
+        Alert(
+            "EtcdBackupFailed",
+            "(\(Self.holds("BackupReady", "unknown")) or \(Self.holds("BackupReady", "false")) and on (namespace, cluster) "
+                + "(quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0))" + Self.whileQuorate
+                + Self.unless("AuthenticationRequired")
+                + " unless on (namespace, cluster) (\(Self.holds("BackupVerified", "false")))",
+            minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
+            advice: "Mend the backup store, then take a snapshot.", part: "BackupReady"),
+        Alert(
+            "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
+            "A snapshot is damaged: the cluster cannot be restored from it.",
+            advice: "Take another snapshot, and look at the disk of the backup store.", part: "BackupVerified"),
+        // A newer one may be good again before Prometheus asks. The disk is no better for that.
+        Alert(
+            "EtcdOldBackupDamaged",
+            "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) "
+                + "(\(Self.holds("BackupVerified", "false")))",
+            minutes: 0, .warning, "An older snapshot is damaged; the newest one is good.",
+            advice: "Look at the disk of the backup store. The alert ends with that snapshot.", part: "BackupVerified"),
+    ]
+}

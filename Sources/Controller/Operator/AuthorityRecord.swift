@@ -1,0 +1,86 @@
+public import ControllerRuntime
+internal import FoundationEssentials
+internal import Resources
+
+/// A cluster's certificate authorities as they lie in the controller's store, under `/quorate.dev/authorities/NAMESPACE/NAME`.
+/// The API does not serve them.
+public struct AuthorityRecord: StoredObject {
+    public static let keyPrefix = ObjectKey.prefix(plural: "authorities")
+
+    public struct Entry: Codable, Sendable {
+        /// PEM.
+        public var certificate: String
+        /// Encrypted; empty where it is lost.
+        public var key: [UInt8]
+        /// Seconds since 1970; nil while members only learn to trust it.
+        public var signsSince: Int64?
+        /// When the last certificate ends that it issued to a client.
+        public var neededUntil: Int64?
+        /// Whether it came with a cluster that was adopted; nil for those that the controller made.
+        public var isAdopted: Bool?
+
+        public init(
+            certificate: String, key: [UInt8], signsSince: Int64? = nil, neededUntil: Int64? = nil, isAdopted: Bool? = nil
+        ) {
+            self.certificate = certificate
+            self.key = key
+            self.signsSince = signsSince
+            self.neededUntil = neededUntil
+            self.isAdopted = isAdopted
+        }
+    }
+
+    private struct Contents: Codable {
+        var cluster: String
+        var authorities: [Entry]
+        var passwords: [[UInt8]]?
+        var identity: [UInt8]?
+        var earlierTerm: Int64?
+    }
+
+    /// `default/orders`
+    public var cluster: String
+    /// Oldest first.
+    public var authorities: [Entry] = []
+    /// Of etcd's user root, newest first; encrypted.
+    public var passwords: [[UInt8]] = []
+    /// What the controller shows members while the key of their authority is lost: a certificate and its key, encrypted.
+    public var identity: [UInt8]?
+    /// Of the machines' authority, where it was taken over: see ``AgentIssuer/earlierTerm()``.
+    public var earlierTerm: Int64?
+    public var modRevision: Int64 = 0
+
+    public var storeKey: String { Self.keyPrefix + self.cluster }
+
+    /// Whether certificates are still by an authority whose key is lost.
+    public var isKeyLost: Bool { self.authorities.last { $0.signsSince != nil }?.key.isEmpty == true }
+
+    public init(cluster: String) {
+        self.cluster = cluster
+    }
+
+    public init(stored value: [UInt8], modRevision: Int64) throws {
+        let contents = try JSONDecoder().decode(Contents.self, from: Data(value))
+        self.cluster = contents.cluster
+        self.authorities = contents.authorities
+        self.modRevision = modRevision
+        self.passwords = contents.passwords ?? []
+        self.identity = contents.identity
+        self.earlierTerm = contents.earlierTerm
+    }
+
+    private var contents: Contents {
+        Contents(
+            cluster: self.cluster, authorities: self.authorities, passwords: self.passwords.isEmpty ? nil : self.passwords,
+            identity: self.isKeyLost ? self.identity : nil, earlierTerm: self.earlierTerm)
+    }
+
+    public func storedBytes() -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        guard let data = try? encoder.encode(self.contents) else {
+            preconditionFailure("texts and numbers have a JSON form")
+        }
+        return [UInt8](data)
+    }
+}

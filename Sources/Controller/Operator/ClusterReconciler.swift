@@ -1,0 +1,379 @@
+internal import Backups
+public import ClusterState
+public import ControllerRuntime
+public import Logging
+public import Planning
+public import Platform
+public import Resources
+internal import Runtimes
+internal import Synchronization
+
+/// Brings one cluster a step nearer to its spec each time: observes it, decides, stores what it is about to do, does it, and
+/// says when to come back. It may be killed between any two lines: what it keeps in memory, it can lose.
+///
+/// Long actions run as background jobs (see ``Action/jobKind``): a turn starts one and returns, and a later turn gets its
+/// result.
+public final class ClusterReconciler: Sendable {
+    private let objects: ObjectStore
+    private let hands: any Hands
+    private let clock: any WallClock
+    private let requests: RequestSource
+    private let zones: @Sendable (String) -> ZoneRules?
+    private let log: Logger
+    private let events: EventRecorder
+    private let jobs: JobRunner
+    private let baseDirectory: String
+    /// Whether this controller may act now: false once its election lease may have ended.
+    private let mayAct: @Sendable () -> Bool
+    /// What is remembered of the cluster under each key, which may have been made anew since.
+    private let memories = Mutex<[String: (uid: String, memory: ClusterMemory)]>([:])
+
+    /// The requests of a cluster that are not finished. They may be a little old: every write compares revisions.
+    public typealias RequestSource = @Sendable (EtcdCluster) async throws -> Requests
+
+    /// - Parameters:
+    ///   - baseDirectory: What relative paths of a spec are relative to, if nothing was recorded at its creation: absolute.
+    ///   - zones: The rules of a time zone, by IANA name.
+    ///   - onJobCompletion: Receives the store key of a cluster whose job has ended, so that its next turn need not wait.
+    public init(
+        objects: ObjectStore, hands: any Hands, clock: any WallClock, baseDirectory: String,
+        requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?,
+        mayAct: @escaping @Sendable () -> Bool, log: Logger, jobExecutor: any JobExecutor = TaskJobExecutor(),
+        onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
+    ) {
+        self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
+        self.objects = objects
+        self.events = EventRecorder(objects: objects)
+        self.hands = hands
+        self.clock = clock
+        self.baseDirectory = baseDirectory
+        self.requests = requests
+        self.zones = zones
+        self.mayAct = mayAct
+        self.log = log
+    }
+
+    /// One turn for one cluster.
+    /// - Parameter onStatus: Receives the cluster with its new status, whether or not that is stored, and its members' figures.
+    /// - Returns: When to reconcile again; nil when the cluster is gone, or only others' finalizers hold its object.
+    /// - Throws: The store's error when it could not be read or written. Reconcile again then.
+    public func reconcile(
+        _ namespace: String, _ name: String, onStatus: (EtcdCluster, [String: FigureHistory]) -> Void = { _, _ in }
+    ) async throws -> Duration? {
+        let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
+        guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
+            self.memories.withLock { $0[key] = nil }
+            self.jobs.cancel(Set(JobKind.allCases), of: key)
+            return nil
+        }
+        guard !cluster.metadata.isHeldByOthers else { return nil }
+        guard self.mayAct() else { return Draft.steadyInterval }
+        cluster = try await self.recordBaseDirectory(cluster)
+        let stored = cluster
+        let known = self.memories.withLock { $0[key] }.flatMap { $0.uid == stored.metadata.uid ? $0.memory : nil }
+        var memory = known ?? ClusterMemory()
+        // Results are collected first, so that the observation shows their effects.
+        let (jobs, completed) = self.jobs.poll(cluster)
+        for job in completed {
+            await self.record(job.result, of: job.action, on: cluster, in: &memory)
+            self.remember(memory, of: cluster)
+        }
+        let observed = try await self.observe(cluster)
+        var requests = try await self.requests(cluster)
+        let others = requests.removeOthers(than: cluster)
+        let now = self.time(&memory)
+        let decision = decide(
+            DecisionInput(
+                cluster: cluster, requests: requests, observed: observed, memory: memory, jobs: jobs, now: now,
+                zones: cluster.spec.zones(self.zones)))
+        self.jobs.cancel(decision.cancelledJobs, of: key)
+        cluster.status = decision.status
+        onStatus(cluster, decision.memory.figures)
+        do {
+            try await self.end(others, "it was given for an earlier cluster of this name")
+            return try await self.carryOut(decision, on: stored)
+        } catch let error as ObjectStoreError where error.code == .unavailable || error.code == .refused {
+            await self.startUnstored(decision, observed, on: stored)
+            throw error
+        }
+    }
+
+    /// Returns when the background jobs that are running now have ended. The next turn of each cluster gets their results.
+    public func waitForJobs() async { await self.jobs.wait() }
+
+    /// Cancels all background jobs. Call it after the last turn.
+    public func shutDown() async { await self.jobs.shutDown(grace: .seconds(5)) }
+
+    /// Starts members on their own data though the store takes no writes: that needs no intent, and is always safe.
+    private func startUnstored(_ decision: Decision, _ observed: ObservedCluster, on cluster: EtcdCluster) async {
+        guard case .start(let members)? = decision.action, cluster.status.clusterID != nil,
+            decision.status.operation == cluster.status.operation, self.mayAct()
+        else { return }
+        let own = members.filter { member in
+            observed.processes.contains { $0.place.name == member.name && $0.data == .present }
+        }
+        guard !own.isEmpty else { return }
+        let action = Action.start(members: own)
+        self.log.warning(
+            "\(action.description), though the status cannot be stored", metadata: ["cluster": "\(cluster.metadata.name)"])
+        var memory = decision.memory
+        do {
+            let outcome = try await self.hands.perform(action, on: cluster)
+            memory.record(outcome, of: action, at: self.time(&memory))
+        } catch let error as ActionError {
+            memory.record(error, of: action, at: self.time(&memory))
+        } catch {
+            self.log.warning("\(action.description) failed: \(error)", metadata: ["cluster": "\(cluster.metadata.name)"])
+        }
+        self.remember(memory, of: cluster)
+    }
+
+    /// Observes, and first frees places that bear the mark of a cluster that was never made.
+    private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
+        let observed = await self.hands.observe(cluster)
+        guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil else { return observed }
+        let marks = try await self.objects.reader.unused(await self.hands.unusedMarks(of: cluster))
+        guard !marks.isEmpty, self.mayAct() else { return observed }
+        for mark in marks {
+            // Whatever bears the mark is given up as if that cluster had been deleted.
+            var planned = EtcdCluster(metadata: cluster.metadata, spec: cluster.spec)
+            planned.metadata.uid = mark
+            _ = try await self.hands.perform(.forget, on: planned)
+            self.log.notice(
+                "freed what an earlier version had marked for a plan", metadata: ["cluster": "\(cluster.metadata.name)"])
+        }
+        return await self.hands.observe(cluster)
+    }
+
+    /// The clock's time. Remembered times are adjusted to it first.
+    private func time(_ memory: inout ClusterMemory) -> Timestamp {
+        let now = self.clock.now()
+        memory.follow(now: now, uptime: self.clock.uptime())
+        return now
+    }
+
+    // MARK: Carrying out
+
+    private func carryOut(_ decision: Decision, on cluster: EtcdCluster) async throws -> Duration? {
+        var memory = decision.memory
+        var cluster = cluster
+        try await self.writeRequests(decision, of: cluster)
+        let now = self.time(&memory)
+        if Self.isWorthWriting(cluster.status, decision.status, memory.lastStatusWrite, now) {
+            cluster.status = decision.status
+            cluster = try await self.objects.update(cluster)
+            memory.lastStatusWrite = now
+        }
+        for event in decision.events { await self.record(event, on: cluster) }
+        guard let action = decision.action else {
+            self.remember(memory, of: cluster)
+            return decision.requeueAfter
+        }
+        guard self.mayAct() else { return Draft.steadyInterval }
+        cluster.status = decision.status
+        // An action that is repeated because it came too early is logged once.
+        let isAgain = memory.failures[action.retryID]?.isTooEarly(at: now) ?? false
+        self.log.log(
+            level: isAgain ? .debug : .info, "\(action.description)",
+            metadata: ["cluster": "\(cluster.metadata.name)", "why": "\(decision.why)"])
+        // Their objects go first: while a snapshot is there its removal is asked for again, and nothing asks after it.
+        for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
+        if let kind = action.jobKind {
+            self.remember(memory, of: cluster)
+            self.startJob(action, as: kind, on: cluster)
+            return .milliseconds(1)
+        }
+        do {
+            let outcome = try await self.hands.perform(action, on: cluster)
+            if action == .forget { return try await self.forget(cluster) }
+            await self.record(.success(outcome), of: action, on: cluster, in: &memory)
+        } catch let error as ActionError {
+            await self.record(.failure(error), of: action, on: cluster, in: &memory)
+        }
+        self.remember(memory, of: cluster)
+        return .milliseconds(1)
+    }
+
+    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
+        self.jobs.start(action, as: kind, on: cluster) { [hands, mayAct] progress in
+            func failure(_ message: String) -> Result<Outcome, ActionError> {
+                .failure(ActionError(action: action.description, reason: "Other", message: message))
+            }
+            // The job may have been queued for long.
+            guard mayAct() else { return failure("this controller no longer leads") }
+            do {
+                return .success(try await hands.perform(action, on: cluster, progress: progress))
+            } catch let error as ActionError {
+                return .failure(error)
+            } catch {
+                return failure("\(error)")
+            }
+        }
+    }
+
+    /// Records the result of an action in the cluster's memory, and as an event.
+    private func record(
+        _ result: Result<Outcome, ActionError>, of action: Action, on cluster: EtcdCluster, in memory: inout ClusterMemory
+    ) async {
+        let now = self.time(&memory)
+        switch result {
+        case .success(let outcome):
+            memory.record(outcome, of: action, at: now)
+            if let event = Self.event(of: action) { await self.record(event, on: cluster) }
+        case .failure(let error):
+            let before = memory.failures[action.retryID]
+            memory.record(error, of: action, at: now)
+            await self.report(error, of: action, before: before, on: cluster)
+        }
+    }
+
+    private func forget(_ cluster: EtcdCluster) async throws -> Duration? {
+        self.jobs.cancel(Set(JobKind.allCases), of: cluster.storeKey)
+        // The next cluster of this name is another one: what was asked of this one is not for it.
+        let unfinished = try await Self.listedRequests(self.objects.reader)(cluster)
+        try await self.end(unfinished, "the cluster was deleted first")
+        let isGone = try await self.objects.finish(cluster, at: self.clock.now())
+        self.memories.withLock { $0[cluster.storeKey] = nil }
+        let holders = cluster.metadata.foreignFinalizers.joined(separator: ", ")
+        self.log.info(
+            isGone
+                ? "The cluster is gone"
+                : "The cluster is gone; its object stays until these finalizers are removed: \(holders)",
+            metadata: ["cluster": "\(cluster.metadata.name)"])
+        return nil
+    }
+
+    private func remember(_ memory: ClusterMemory, of cluster: EtcdCluster) {
+        self.memories.withLock { $0[cluster.storeKey] = (cluster.metadata.uid, memory) }
+    }
+
+    /// Records a new failure as an event. A repeated one, and an action that came too early, are only logged.
+    private func report(
+        _ error: ActionError, of action: Action, before: ClusterMemory.Failure?, on cluster: EtcdCluster
+    ) async {
+        let isEarly = error.reason == ActionError.tooEarly
+        guard isEarly || before?.message == error.message else {
+            return await self.record(
+                EventDraft(.warning, "\(action.name)Failed", "\(action.description): \(error.message)"), on: cluster)
+        }
+        self.log.log(
+            level: isEarly ? .debug : .warning, "\(action.description) failed: \(error.message)",
+            metadata: ["cluster": "\(cluster.metadata.name)"])
+    }
+
+    // MARK: Requests
+
+    /// Reads the requests from the store at each turn.
+    public static func listedRequests(_ objects: ObjectStore) -> RequestSource { self.listedRequests(objects.reader) }
+
+    static func listedRequests(_ objects: ObjectReader) -> RequestSource {
+        { cluster in
+            let namespace = cluster.metadata.namespace
+            let snapshots = try await objects.list(
+                EtcdSnapshot.self, prefix: ObjectKey.prefix(plural: EtcdSnapshot.plural, namespace: namespace))
+            let restores = try await objects.list(
+                EtcdRestore.self, prefix: ObjectKey.prefix(plural: EtcdRestore.plural, namespace: namespace))
+            return Requests(of: cluster, snapshots: snapshots.items, restores: restores.items)
+        }
+    }
+
+    private func writeRequests(_ decision: Decision, of cluster: EtcdCluster) async throws {
+        for snapshot in decision.snapshots { try await self.write(snapshot, of: cluster) }
+        for restore in decision.restores { try await self.write(restore, of: cluster) }
+    }
+
+    /// Ends requests that will never be carried out.
+    private func end(_ requests: Requests, _ reason: String) async throws {
+        let now = self.clock.now()
+        for var snapshot in requests.snapshots {
+            (snapshot.status.phase, snapshot.status.message, snapshot.status.completedAt) = (
+                .failed, "Not done: \(reason).", now
+            )
+            _ = try await self.objects.update(snapshot)
+        }
+        for var restore in requests.restores {
+            restore.status.phase = .failed
+            restore.status.message = "Not done: \(reason)."
+            restore.status.completedAt = now
+            _ = try await self.objects.update(restore)
+        }
+    }
+
+    /// Updates an object, or makes one that was never stored. One that is there already was made before a crash.
+    private func write<Object: Resource & StoredObject>(_ object: Object, of cluster: EtcdCluster) async throws {
+        var object = object
+        object.metadata.annotations[clusterUIDAnnotation] = cluster.metadata.uid
+        if object.modRevision > 0 {
+            _ = try await self.objects.update(object)
+            return
+        }
+        object.metadata.creationTimestamp = self.clock.now()
+        object.metadata.generation = 1
+        object.metadata.uid = "\(object.metadata.name)-\(self.clock.now().nanoseconds)"
+        do throws(ObjectStoreError) {
+            _ = try await self.objects.create(object)
+        } catch {
+            if error.code != .alreadyExists { throw error }
+        }
+    }
+
+    /// Deletes the object of a snapshot that was removed.
+    private func removeObject(of name: String, _ cluster: EtcdCluster) async throws(ObjectStoreError) {
+        let key = ObjectKey.key(plural: EtcdSnapshot.plural, namespace: cluster.metadata.namespace, name: name)
+        guard let snapshot = try await self.objects.get(EtcdSnapshot.self, key: key) else { return }
+        do {
+            try await self.objects.finish(snapshot, at: self.clock.now())
+        } catch {
+            if error.code != .notFound { throw error }
+        }
+    }
+
+    // MARK: Small things
+
+    /// Records once what relative paths start from, so that they mean the same after a restart elsewhere.
+    private func recordBaseDirectory(_ cluster: EtcdCluster) async throws -> EtcdCluster {
+        guard cluster.metadata.annotations[baseDirectoryAnnotation] == nil else { return cluster }
+        var cluster = cluster
+        cluster.metadata.annotations[baseDirectoryAnnotation] = self.baseDirectory
+        return try await self.objects.update(cluster)
+    }
+
+    private func record(_ draft: EventDraft, on cluster: EtcdCluster) async {
+        var event = Event(
+            regarding: "\(EtcdCluster.kind)/\(cluster.metadata.name)", type: draft.type, reason: draft.reason,
+            message: draft.message, time: self.clock.now())
+        event.uid = cluster.metadata.uid
+        let level: Logger.Level = draft.type == .warning ? .warning : .info
+        self.log.log(level: level, "\(draft.reason): \(draft.message)", metadata: ["cluster": "\(cluster.metadata.name)"])
+        await self.events.record(event, namespace: cluster.metadata.namespace, series: draft.series)
+    }
+
+    private static func event(of action: Action) -> EventDraft? {
+        switch action {
+        case .addLearner(let member, _, _): EventDraft(.normal, "MemberAdded", "\(member) joined as a learner.")
+        case .takeOver(let processes):
+            EventDraft(
+                .normal, "MembersTakenOver",
+                processes.sorted { $0.key < $1.key }.map { "\($0.value.name) is \($0.key) from now on" }
+                    .joined(separator: ", ") + ". Processes and data stay where they are.")
+        case .moveLeader(let to, _, _): EventDraft(.normal, "LeaderMoved", "\(to) leads now.")
+        case .enableDowngrade(let level, _):
+            EventDraft(.normal, "DowngradeEnabled", "The cluster goes back to etcd \(level), and then its members do.")
+        case .cancelDowngrade: EventDraft(.normal, "DowngradeCancelled", "The cluster does not go back to an earlier etcd.")
+        case .compact(let revision, _):
+            EventDraft(.normal, "CompactionSucceeded", "History before revision \(revision) is gone.")
+        case .defragment(let member, _): EventDraft(.normal, "DefragmentationSucceeded", "\(member) was defragmented.")
+        case .removeSnapshots(let old): EventDraft(.normal, "SnapshotsRemoved", "Removed: \(Action.names(of: old)).")
+        case .clearRemoved(let data):
+            EventDraft(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.words).")
+        case .changeAuthority(let id):
+            EventDraft(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
+        case .issueCertificates(let members, _):
+            EventDraft(.normal, "CertificatesIssued", "\(members.joined(separator: ", ")) got new certificates.")
+        case .enableAuthentication:
+            EventDraft(.normal, "AuthenticationEnabled", "Clients need a user from now on.")
+        case .changeRootPassword: EventDraft(.normal, "RootPasswordChanged", "root has the password that spec.auth names.")
+        default: nil
+        }
+    }
+}

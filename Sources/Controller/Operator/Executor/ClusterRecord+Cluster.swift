@@ -1,0 +1,118 @@
+internal import Backups
+internal import ClusterState
+internal import Planning
+internal import Platform
+public import Resources
+public import Runtimes
+internal import Synchronization
+internal import WALArchive
+
+extension ClusterRecord {
+    /// - Parameter authorities: As the controller stores them.
+    public init(_ cluster: EtcdCluster, authorities: String?) {
+        self.init(
+            cluster: "\(cluster.metadata.namespace)/\(cluster.metadata.name)", uid: cluster.metadata.uid,
+            term: cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) } ?? 0,
+            object: String(decoding: cluster.asRecorded.storedBytes(), as: UTF8.self), authorities: authorities)
+    }
+}
+
+extension EtcdCluster {
+    /// The object without what any controller sees by itself, so that a steady cluster's record stays as it is.
+    var asRecorded: EtcdCluster {
+        var cluster = self
+        var status = EtcdClusterStatus()
+        status.clusterID = self.status.clusterID
+        status.token = self.status.token
+        (status.operation, status.restart, status.lastRestore) = (
+            self.status.operation, self.status.restart, self.status.lastRestore
+        )
+        status.operation?.details[progressDetail] = nil
+        status.lastMemberNumber = self.status.lastMemberNumber
+        // Without it old members would pass for lost ones of this cluster, and their data for what a restore must bring back.
+        status.adoption = self.status.adoption
+        status.adoption?.clientsLeft = []
+        for index in status.adoption?.members.indices ?? 0..<0 { status.adoption?.members[index].clients = [] }
+        status.backup.lastScheduledTime = self.status.backup.lastScheduledTime
+        status.maintenance = self.status.maintenance
+        status.members = self.status.members.map { seen in
+            var member = MemberStatus(name: seen.name)
+            member.id = seen.id
+            member.engine = seen.engine
+            member.version = seen.version
+            member.endpoint = seen.endpoint
+            member.peerURL = seen.peerURL
+            member.host = seen.host
+            member.dataDirectory = seen.dataDirectory
+            return member
+        }
+        cluster.status = status
+        return cluster
+    }
+}
+
+/// What was last written to backup stores, by cluster: a bucket is not read at each look, and one that is away gets one record
+/// at a time.
+final class SentRecords: Sendable {
+    struct Sent: Hashable {
+        var record: ClusterRecord
+        var place: BackupPlace
+    }
+
+    private struct Seen {
+        var sent: Sent?
+        var isOut = false
+        /// As an uptime; nil unless the last writing failed.
+        var failedAt: Duration?
+    }
+
+    private let seen = Mutex<[String: Seen]>([:])
+
+    /// Whether to write this now. Then ``end(_:isKept:now:)`` says what came of it.
+    func begin(_ wanted: Sent, now: Duration) -> Bool {
+        self.seen.withLock { all in
+            let seen = all[wanted.record.uid] ?? Seen()
+            guard !seen.isOut, seen.sent != wanted, seen.failedAt.map({ now - $0 >= RemoteListings.pause }) ?? true else {
+                return false
+            }
+            all[wanted.record.uid, default: Seen()].isOut = true
+            return true
+        }
+    }
+
+    func end(_ wanted: Sent, isKept: Bool, now: Duration) {
+        self.seen.withLock { all in
+            let before = all[wanted.record.uid]?.sent
+            all[wanted.record.uid] = Seen(sent: isKept ? wanted : before, failedAt: isKept ? nil : now)
+        }
+    }
+}
+
+extension LiveHands {
+    /// Keeps beside the members, and beside their snapshots, what a new controller needs if this one's memory is lost.
+    func keepRecord(of cluster: EtcdCluster, _ observed: ObservedCluster) async {
+        let places = Places(cluster)
+        // On Kubernetes everything of a cluster is in Kubernetes. A deleted one is not to be taken over.
+        guard cluster.metadata.deletionTimestamp == nil, places.cluster.pods == nil,
+            !observed.processes.isEmpty || observed.runtimeFailure != nil
+        else { return }
+        // Without the authorities it would be half a record.
+        guard let authorities = try? await self.authorities.stored(of: cluster) else { return }
+        let own = ClusterRecord(cluster, authorities: authorities.isEmpty ? nil : authorities)
+        guard let record = await self.runtime.completed(own, of: places.cluster) else { return }
+        do throws(RuntimeError) { try await self.runtime.keep(record, of: places.cluster) } catch {
+            // Another controller has the cluster, and archives its log. A full disk is reported by others.
+            if error.code == .refused { return await self.archives.end(cluster.storeKey) }
+        }
+        guard observed.runtimeFailure == nil, cluster.spec.backup != nil, let listing = observed.snapshots,
+            !listing.snapshots.isEmpty, listing.conflict == nil
+        else { return }
+        let sent = SentRecords.Sent(record: record, place: places.backups)
+        guard self.sentRecords.begin(sent, now: self.clock.uptime()) else { return }
+        let store = self.store(places.backups)
+        await self.listings.wait(atMost: .milliseconds(250)) {
+            let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.writer)
+            self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
+        }
+    }
+}

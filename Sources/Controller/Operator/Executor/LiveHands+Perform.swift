@@ -1,0 +1,317 @@
+internal import Backups
+public import ClusterState
+internal import Domain
+internal import EtcdAPI
+internal import EtcdWire
+internal import Planning
+internal import Platform
+internal import Recovery
+public import Resources
+internal import Runtimes
+internal import Synchronization
+internal import WALArchive
+
+extension LiveHands {
+    public func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
+        try await self.perform(action, on: cluster) { _ in }
+    }
+
+    public func perform(
+        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
+    ) async throws -> Outcome {
+        do {
+            if action == .forget { await self.archives.end(cluster.storeKey) }
+            if try await self.changeCertificates(action, of: cluster) { return .done }
+            if try await self.changeUsers(action, of: cluster) { return .done }
+            var places = Places(cluster)
+            if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
+            return try await self.attempt(action, places, progress)
+        } catch let error as RuntimeError {
+            throw ActionError(action: action.description, reason: error.reason, message: error.message)
+        } catch let error as EtcdError {
+            throw ActionError(action: action.description, reason: error.reason, message: error.explanation)
+        } catch let error as BackupError {
+            throw ActionError(action: action.description, reason: error.reason, message: error.message)
+        } catch let error as RecoveryError {
+            let reason = error.isStoreAway ? ActionError.storeAway : error.code.reason
+            throw ActionError(action: action.description, reason: reason, message: error.description)
+        } catch let error as DiskError {
+            throw ActionError(action: action.description, reason: BackupError(error).reason, message: error.description)
+        }
+    }
+
+    private func attempt(_ action: Action, _ places: Places, _ report: @escaping Report) async throws -> Outcome {
+        switch action {
+        case .provision(let members, let hosts, let security):
+            guard places.cluster.runtime == .pods else {
+                for member in members {
+                    _ = try await self.runtime.provision(member, of: places.cluster, on: hosts[member], security: security)
+                }
+                break
+            }
+            try await self.provisionPods(members, security, places)
+        case .takeOver(let processes):
+            for (member, process) in processes.sorted(by: { $0.key < $1.key }) {
+                _ = try await self.runtime.takeOver(process, as: member, of: places.cluster)
+            }
+        case .start(let members):
+            try await self.start(members, places)
+        case .stop(let members, let grace):
+            try await self.stop(members, grace, places)
+        case .restart(let member, _, let grace):
+            // Look for the engine before the running member is stopped.
+            try await self.runtime.checkEngine(of: places.cluster.running(member.engine))
+            try await self.runtime.stop(member.name, of: places.cluster, grace: grace)
+            try await self.start([member], places)
+        case .retire(let member, let label):
+            return .movedAside(path: try await self.runtime.retire(member, of: places.cluster, label: label))
+        case .takeSnapshot(let name, let labels, let endpoint):
+            return .snapshot(try await self.takeSnapshot(name, labels, endpoint, places, report))
+        case .removeSnapshots(let manifests):
+            defer { self.listings.change(places.backups) }
+            try await self.store(places.backups).claimed(by: places.snapshotOwner).remove(manifests)
+        case .clearRemoved(let data):
+            try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
+        case .discardStagedData:
+            try await self.discardStagedData(places)
+        case .proveSnapshot(let manifest, let level, _):
+            return .verified(try await self.verify(manifest, level, places))
+        case .resolveTarget(let question):
+            return .resolved(try await self.resolve(question, places, report))
+        case .restore(let member, let uri, let options):
+            try await self.restore(member, uri, options, places, report)
+        case .makeAuthority, .changeAuthority, .removeAuthority, .issueCertificates, .enableAuthentication, .changeRootPassword:
+            preconditionFailure("\(action.name) was carried out before")
+        case .deleteData:
+            try await self.discardStagedData(places)
+            try await self.runtime.deleteData(of: places.cluster)
+        case .forget:
+            self.figures.forget(places.cluster)
+            self.archiveListings.forget(places.cluster.uid)
+            try await self.runtime.release(places.cluster)
+            // An unwritable store does not block a deletion: its snapshots can still be restored by name.
+            await self.release(places)
+            self.dataWatch?.forget(places.cluster)
+            self.migrationWatch?.forget(places.cluster.uid)
+        case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
+            .enableDowngrade, .cancelDowngrade:
+            try await self.call(action)
+        }
+        return .done
+    }
+
+    /// Pods take seconds to come up: they do so side by side, each to its end.
+    private func provisionPods(_ members: [String], _ security: MemberSecurity?, _ places: Places) async throws {
+        let failures = await withTaskGroup(of: RuntimeError?.self) { group in
+            for member in members {
+                group.addTask {
+                    do throws(RuntimeError) {
+                        _ = try await self.runtime.provision(member, of: places.cluster, on: nil, security: security)
+                        return nil
+                    } catch { return error }
+                }
+            }
+            return await group.reduce(into: [RuntimeError]()) { if let failure = $1 { $0.append(failure) } }
+        }
+        if let failure = failures.min(by: { $0.message < $1.message }) { throw failure }
+    }
+
+    /// The actions that are calls to etcd.
+    private func call(_ action: Action) async throws {
+        switch action {
+        case .addLearner(_, let peerURL, let via):
+            _ = try await self.connect(via).memberAdd(MemberAddRequest(peerURLs: [peerURL], isLearner: true))
+        case .promote(_, let id, let via):
+            _ = try await self.connect(via).memberPromote(MemberPromoteRequest(id: id))
+        case .removeMember(_, let id, let via):
+            _ = try await self.connect(via).memberRemove(MemberRemoveRequest(id: id))
+        case .updatePeerURL(_, let id, let peerURL, let via):
+            _ = try await self.connect(via).memberUpdate(MemberUpdateRequest(id: id, peerURLs: [peerURL]))
+        case .moveLeader(_, let id, let leader):
+            _ = try await self.connect([leader]).moveLeader(MoveLeaderRequest(targetID: id))
+        case .compact(let revision, let via):
+            try await self.compact(revision, via)
+        case .enableDowngrade(let level, let via):
+            try await self.downgrade(
+                DowngradeRequest(action: .enable, version: "\(level).0"), via,
+                unless: "etcdserver: cluster has a downgrade job in progress")
+        case .cancelDowngrade(let via):
+            try await self.downgrade(
+                DowngradeRequest(action: .cancel), via, unless: "etcdserver: no inflight downgrade job")
+        case .defragment(_, let endpoint):
+            // It takes as long as the database takes to copy. The job's stall timeout is the limit, which depends on that size.
+            _ = try await self.connect([endpoint], timeout: .seconds(86_400)).defragment()
+        case .disarmNoSpace(let members, let via):
+            let members = planted(.disarmsWrongMember) ? [0] : members
+            for member in members {
+                _ = try await self.connect(via).alarm(
+                    AlarmRequest(action: .deactivate, memberID: member, alarm: .noSpace))
+            }
+        default:
+            preconditionFailure("\(action.name) is no call to etcd")
+        }
+    }
+
+    /// - Parameter answer: What etcd says where it was done before.
+    private func downgrade(_ request: DowngradeRequest, _ via: [String], unless answer: String) async throws(EtcdError) {
+        do throws(EtcdError) {
+            _ = try await self.connect(via).downgrade(request)
+        } catch {
+            guard error.message == answer else { throw error }
+        }
+    }
+
+    /// Connects with what the first of the members accepts.
+    func connect(_ endpoints: [String], timeout: Duration = Self.callTimeout) -> any EtcdConnection {
+        self.connector.connect(
+            to: self.credentials.alike(endpoints), timeout: timeout, as: endpoints.first.flatMap { self.credentials[$0] })
+    }
+
+    /// Starts members side by side: a new cluster elects its first leader only once a majority runs.
+    private func start(_ members: [MemberStart], _ places: Places) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for member in members {
+                group.addTask {
+                    let cluster = places.cluster.running(member.engine)
+                    _ = try await self.runtime.start(member.name, of: cluster, with: member.options)
+                }
+            }
+            try await group.waitForAll()
+        }
+    }
+
+    private func stop(_ members: [String], _ grace: Duration, _ places: Places) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for member in members {
+                group.addTask { try await self.runtime.stop(member, of: places.cluster, grace: grace) }
+            }
+            try await group.waitForAll()
+        }
+    }
+
+    /// A revision that was compacted before counts as success.
+    private func compact(_ revision: Int64, _ via: [String]) async throws {
+        do {
+            _ = try await self.connect(via).compact(CompactionRequest(revision: revision))
+        } catch  where error.message.hasSuffix("required revision has been compacted") {}
+    }
+
+    // MARK: Snapshots
+
+    /// Leaves its snapshots to the next cluster of the name, as far as the store lets it.
+    private func release(_ places: Places) async {
+        let store = self.store(places.backups)
+        await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
+        self.listings.change(places.backups)
+        self.listings.forget(places.cluster.uid)
+    }
+
+    private func takeSnapshot(
+        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: Places, _ report: @escaping Report
+    ) async throws -> SnapshotManifest {
+        defer { self.listings.change(places.backups) }
+        let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
+        let own = try await store.list(of: places.snapshotOwner).snapshots
+        if let done = own.first(where: { $0.name == name }) { return done }
+        let connection = self.connect([endpoint])
+        // The stream does not name its cluster: the status on the same connection does.
+        let status = try await connection.status()
+        try await store.requireSpace(for: status.dbSize)
+        let writer = try await store.begin(name)
+        do {
+            var labels = labels
+            labels.clusterID = String(status.header.clusterID, radix: 16)
+            labels.etcdVersion = status.version
+            labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
+            let count = ByteCount()
+            try await connection.snapshot { chunk in
+                try await writer.write(chunk.blob)
+                let done = count.add(chunk.blob.count)
+                report(ActionProgress(phase: "streaming", done: done, total: status.dbSize))
+            }
+            try Task.checkCancellation()
+            report(ActionProgress(phase: "verifying", done: count.add(0), total: count.add(0)))
+            return try await writer.commit(labels)
+        } catch {
+            await writer.abandon()
+            throw error
+        }
+    }
+
+}
+
+extension ClusterPlace {
+    fileprivate func running(_ engine: EngineChoice) -> ClusterPlace {
+        var place = self
+        place.engine = engine
+        return place
+    }
+}
+
+extension RuntimeError {
+    var reason: String {
+        switch self.code {
+        case .engineMissing: "EngineMissing"
+        case .noPort: "NoPort"
+        case .startFailed: "StartFailed"
+        case .refused: "Refused"
+        case .disk: "DiskFailed"
+        case .badSnapshot: "BadSnapshot"
+        case .unreachable: "Unreachable"
+        case .early: ActionError.tooEarly
+        case .other: "Other"
+        }
+    }
+}
+
+extension EtcdError {
+    /// A call that timed out or reached no member is worth another try, and proves nothing about the cluster.
+    var reason: String {
+        if Self.tooEarly[self.message] != nil { return ActionError.tooEarly }
+        return self.mayHaveHappened ? "Unreachable" : "Refused"
+    }
+
+    /// The server's message, explained where it needs it.
+    var explanation: String {
+        if self.needsUser { return "\(self.description): etcd's users are on, and the controller may not do this" }
+        return Self.tooEarly[self.message].map { "\(self.description): \($0)" } ?? self.description
+    }
+
+    /// What etcd answers to a change that comes too soon after the last one, and what it waits for.
+    private static let tooEarly = [
+        "etcdserver: unhealthy cluster": "etcd takes a change only after its members were connected for 5 s without a break",
+        "etcdserver: can only promote a learner member which is in sync with leader": "the learner is still catching up",
+        "etcdserver: invalid downgrade target version": "the cluster's version follows that of its members within seconds",
+    ]
+}
+
+extension RecoveryError.Code {
+    var reason: String {
+        switch self {
+        case .notFound: "SnapshotNotFound"
+        case .damaged: "SnapshotDamaged"
+        case .unreachable: "NotReachable"
+        case .refused: "Refused"
+        case .disk: "DiskFailed"
+        }
+    }
+}
+
+/// Whether something failed because a backup store does not answer, whoever read there.
+func isStoreAway(_ error: any Error) -> Bool {
+    switch error {
+    case let error as BackupError: error.code == .unavailable
+    case let error as RecoveryError: error.isStoreAway
+    case let error as DiskError: error.isStoreAway
+    default: false
+    }
+}
+
+/// Bytes received so far.
+private final class ByteCount: Sendable {
+    private let count = Atomic<Int64>(0)
+
+    func add(_ bytes: Int) -> Int64 {
+        self.count.add(Int64(bytes), ordering: .relaxed).newValue
+    }
+}

@@ -1,0 +1,101 @@
+internal import Backups
+internal import ClusterState
+internal import EtcdAPI
+internal import EtcdWire
+internal import Planning
+internal import Platform
+internal import Recovery
+internal import Resources
+internal import Runtimes
+internal import WALArchive
+
+extension LiveHands {
+    /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places) async throws -> SnapshotProof {
+        let path = try SnapshotLocation.parse(manifest.uri).path
+        let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
+        return try await blocking {
+            giveWay()
+            var proof = SnapshotProof(manifest, .checked, at: clock.now())
+            do throws(RecoveryError) {
+                switch level {
+                case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk)
+                case .restore:
+                    let restored = try Self.tryRestore(manifest, path, in: directory, disk, clock)
+                    proof.result = restored.isCompared ? .compared : .restored
+                    proof.restoreMilliseconds = Int64(restored.duration / .milliseconds(1))
+                }
+            } catch {
+                proof.result = error.code == .damaged ? .damaged : .unknown
+                proof.message = error.description
+            }
+            if proof.result.isGood { Self.checkArchive(after: manifest, level, places, disk, &proof) }
+            proof.time = clock.now()
+            return proof
+        }
+    }
+
+    /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
+    private static func checkArchive(
+        after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places, _ disk: any Disk,
+        _ proof: inout SnapshotProof
+    ) {
+        do {
+            guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }
+            let store = try BackupSource(store: places.backups.path, disk: disk)?.snapshots ?? []
+            let later = store.filter { $0.labels.clusterID == manifest.labels.clusterID && $0.name != manifest.name }
+            var source = places.backupSource([manifest] + later, current: nil)
+            source.archiveRoots = [places.archives]
+            let scratch =
+                level == .restore ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
+            defer { scratch?.remove() }
+            let (damaged, replay) = try StoreVerification.checkArchive(
+                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk)
+            proof.replayedRevision = replay?.revision
+            proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
+        } catch {
+            proof.result = .unknown
+            proof.message = "the snapshot is sound, but its WAL archive could not be verified: \(error)"
+        }
+    }
+
+    /// Restores into a directory beside the members' data, which goes afterwards.
+    private static func tryRestore(
+        _ manifest: SnapshotManifest, _ path: String, in directory: String, _ disk: any Disk, _ clock: any WallClock
+    ) throws(RecoveryError) -> SnapshotTrial.Restored {
+        // The members need room there too.
+        let need = 2 * manifest.sizeBytes + 256 << 20
+        if let free = freeBytes(at: directory), free < need {
+            throw RecoveryError(
+                .disk, directory, "a proof needs \(need >> 20) MiB here, and there are \(free >> 20) MiB free")
+        }
+        let scratch: UndeleteScratch
+        do throws(DiskError) {
+            scratch = try UndeleteScratch(in: directory, disk, named: ".proof-")
+        } catch {
+            throw RecoveryError(error)
+        }
+        defer { scratch.remove() }
+        return try SnapshotTrial.restore(manifest, at: path, to: "\(scratch.path)/data", disk: disk) { clock.uptime() }
+    }
+
+    /// What a member says of its keys, to prove the snapshot by that it is about to send; nil where it does not tell.
+    func memberHash(at revision: Int64, _ endpoint: String, _ places: Places) async -> MemberHash? {
+        guard places.comparesKeys else { return nil }
+        // It reads all keys.
+        let connection = self.connect([endpoint], timeout: .seconds(60))
+        guard let answer = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
+        // etcd says -1 where nothing is compacted.
+        return MemberHash(revision: revision, compactRevision: max(0, answer.compactRevision), hash: answer.hash)
+    }
+}
+
+extension DamagedSegment {
+    fileprivate init(_ segment: SegmentSummary) {
+        self.init(
+            path: segment.path, lastEntry: Int64(clamping: segment.last),
+            message: segment.damage?.reason ?? "its time marks are damaged or missing")
+        self.lostThrough = segment.damage.map { Int64(clamping: $0.lostThrough ?? segment.last + 1) }
+        self.lastTime = segment.times?.upperBound
+    }
+}

@@ -1,0 +1,167 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Runtimes
+
+extension LiveHands {
+    typealias Report = @Sendable (ActionProgress) -> Void
+
+    /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
+    /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
+    func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> TargetResolution {
+        let (disk, name) = (self.disk(for: places), "\(self.clock.now().nanoseconds).db")
+        let staged = StagedData(places.cluster, disk: disk)
+        do {
+            let (database, built) = try await blocking {
+                try? staged.removeAbandonedWork()
+                let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
+                try staged.requireSpace(for: question.snapshots.last?.sizeBytes ?? 0)
+                let (database, resolved) = try builder.build(question)
+                return (database.path, resolved)
+            }
+            // A job that was cancelled must not replace what a later one has staged.
+            try Task.checkCancellation()
+            try await blocking {
+                defer { try? staged.removeWork() }
+                guard question.stagesData else { return }
+                // The first member's data is a copy of it, which is made when the old members are stopped already.
+                try staged.requireSpace(for: built.sizeBytes)
+                try staged.keep(database, as: name)
+            }
+            var resolved = built
+            if question.stagesData { resolved.staged = name }
+            return .restorable(resolved)
+        } catch {
+            try? await blocking { try staged.removeWork() }
+            if question.stagesData, isStoreAway(error) { throw error }
+            return .refused("\(error)")
+        }
+    }
+
+    /// A cluster with keys of its own reads all of its bucket with them, never with the controller's.
+    private func disk(for places: Places) -> any Disk {
+        guard case .s3(let place) = places.backups, place.credentialsSecret != nil, let disk = self.disk as? BackupDisk else {
+            return self.disk
+        }
+        return disk.reading(bucketOf: place)
+    }
+
+    /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
+    func restore(
+        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: Places, _ report: @escaping Report
+    ) async throws {
+        let disk = self.disk(for: places)
+        let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
+        guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
+        let data = try await blocking {
+            let staged = StagedData(places.cluster, disk: disk)
+            try? staged.removeAbandonedWork()
+            let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
+            var options = options
+            let database = try staged.path(of: options.staged) ?? Self.rebuild(uri, &options, builder)
+            let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
+            var request = RestoreRequest(
+                from: [database], to: wish.directory, cluster: NewCluster(name: member, members: [only], token: options.token))
+            request.lastSeen = options.lastSeen
+            request.release = DataVersion(places.cluster.engine.version)
+            let data: RestoredData
+            do {
+                data = try Self.finish(request, options, builder)
+            } catch let error as RecoveryError where error.code == .damaged {
+                // The next attempt builds it again.
+                try staged.removeAll()
+                throw error
+            }
+            // The member's place keeps the report, not a file beside the directory.
+            try? disk.remove("\(wish.directory).report.json")
+            return data
+        }
+        try Task.checkCancellation()
+        try await self.runtime.fill(member, of: places.cluster, from: origin, with: wish.directory, report: data)
+        try? await self.discardStagedData(places)
+    }
+
+    func discardStagedData(_ places: Places) async throws {
+        let disk = self.disk
+        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
+    }
+
+    /// Makes the data directory. Members of a lost cluster ran until after the database was staged, so their data is read once
+    /// more. If that fails, the staged database is restored alone: it has everything that the plan promised.
+    private static func finish(
+        _ request: RestoreRequest, _ options: RestoreOptions, _ builder: RestoreBuilder
+    ) throws -> RestoredData {
+        var notes: [String] = []
+        var survivors: [String] = []
+        var result: RestoreReport?
+        if let lost = options.lostCluster, options.target == .latest {
+            do {
+                survivors = try builder.survivors(lost.survivors.map { "\($0)/data" }, of: lost.id)
+                var all = request
+                all.sources += survivors
+                if !survivors.isEmpty { result = try Restore.run(all, disk: builder.disk, progress: builder.progress) }
+            } catch {
+                notes = ["the members' data could not be read again after they were stopped: \(error)"]
+            }
+        }
+        let report = try result ?? Restore.run(request, disk: builder.disk, progress: builder.progress)
+        if report.revision > options.revision {
+            notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
+        }
+        // The plan names the members' data by the paths that it had before it was moved aside.
+        let sources = survivors.map { "\($0): where a surviving member's data is now" } + options.sources + notes
+        return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: sources)
+    }
+
+    /// Builds the database again, where the staged one is gone or an earlier version began the restore.
+    /// - Returns: Its path.
+    private static func rebuild(_ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder) throws -> String {
+        do {
+            let (database, resolved) = try builder.build(try options.question(uri, builder.disk))
+            if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
+                throw RecoveryError(
+                    .damaged, found.uri, "its image has SHA-256 \(found.sha256), not \(expected) as in the plan")
+            }
+            guard resolved.revision >= options.revision else {
+                throw RecoveryError(
+                    .unreachable, "",
+                    "the sources now end at revision \(resolved.revision), not at \(options.revision) as planned")
+            }
+            (options.revision, options.sources) = (resolved.revision, resolved.sources)
+            options.lastSeen = max(options.lastSeen, resolved.highestRevision)
+            return database.path
+        } catch let error as RecoveryError where error.code != .disk {
+            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
+        }
+    }
+
+    private static func progress(_ report: @escaping Report) -> ProgressReport {
+        { report(ActionProgress(phase: "\($0.step.rawValue)", done: $0.done, total: $0.total)) }
+    }
+}
+
+extension RestoreOptions {
+    /// The question that leads to the same data, now that the members' data is moved aside.
+    fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuestion {
+        let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
+        var question = TargetQuestion(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        if let uri, self.from == nil {
+            let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
+            if let manifest { question.snapshots = [manifest] } else { question.from = uri }
+        }
+        question.includesLaterWrites = self.lostCluster != nil
+        question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
+        question.aside = self.aside
+        question.allowsDamagedLog = self.allowsDamagedLog
+        return question
+    }
+}
+
+/// Runs work that blocks on a thread of its own.
+func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        startThread(named: "restore") { continuation.resume(with: Result { try work() }) }
+    }
+}

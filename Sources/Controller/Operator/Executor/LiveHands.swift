@@ -1,0 +1,255 @@
+public import Backups
+public import ClusterState
+public import EtcdAPI
+internal import EtcdWire
+internal import Planning
+public import Platform
+public import Resources
+public import Runtimes
+public import WALArchive
+
+/// Observes and acts in production: through a runtime for the processes, etcd's API, and the snapshot stores.
+public struct LiveHands: Hands {
+    let runtime: any Runtime
+    let connector: any EtcdConnector
+    let store: @Sendable (BackupPlace) -> any SnapshotStore
+    let listings: RemoteListings
+    let archiveListings: ArchiveListings
+    let archives: LogArchives
+    /// Nil where members' data is not compared.
+    var dataWatch: DataWatch?
+    var migrationWatch: MigrationWatch?
+    let sentRecords = SentRecords()
+    let clientLooks = ClientLooks()
+    let figures: FigureWatch
+    let authorities: any CertificateAuthorities
+    /// What to show members, by client URL; anew at each look at a cluster.
+    let credentials = Credentials()
+    let clock: any WallClock
+    let disk: any Disk
+
+    /// How long one member may take to answer.
+    static let probeTimeout: Duration = .seconds(1)
+    /// How long a change may take.
+    static let callTimeout: Duration = .seconds(7)
+
+    /// - Parameters:
+    ///   - metrics: Nil where members are not to be asked for their figures.
+    ///   - boundsStoreWaits: False to wait for backup stores without a limit, as a deterministic simulation must.
+    public init(
+        runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupPlace) -> any SnapshotStore,
+        archives: LogArchives,
+        authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
+        metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
+    ) {
+        self.figures = FigureWatch(metrics, clock)
+        self.authorities = authorities
+        self.runtime = runtime
+        self.connector = connector
+        self.store = store
+        self.listings = RemoteListings(clock, isBounded: boundsStoreWaits)
+        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
+        self.archives = archives
+        self.clock = clock
+        self.disk = disk
+    }
+}
+
+extension LiveEyes {
+    public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
+        var observed = ObservedCluster()
+        let beganAt = self.clock.now()
+        var places = Places(cluster)
+        if self.wantsClients(of: cluster) { places.cluster.wantsClients = true }
+        do {
+            observed.processes = try await self.runtime.members(of: places.cluster)
+            try await self.addDisplaced(to: &observed.processes, cluster, places.cluster)
+            observed.hosts = await self.runtime.hosts(for: places.cluster)
+            observed.strangers = try await self.runtime.strangers(of: places.cluster)
+            observed.takenNames = try await self.runtime.takenNames(of: places.cluster)
+            observed.removed = await self.runtime.removed(of: places.cluster)
+            observed.volumes = await self.runtime.volumes(of: places.cluster)
+            if cluster.spec.bootstrap?.adopt?.inPlace == true {
+                observed.found = try await self.runtime.found(for: places.cluster)
+            }
+        } catch {
+            observed.runtimeFailure = error.message
+        }
+        await self.observeCertificates(of: cluster, places, &observed)
+        let adoption = await self.adoption(of: cluster, places, observed)
+        await self.observeRoot(of: cluster, adoption?.user, &observed)
+        observed.probes = await self.probe(observed.processes.filter { $0.pid != nil }, of: cluster, observed.authorities)
+        let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
+        observed.membership = await self.membership(of: observed, leader)
+        observed.alarms = await self.alarms(of: observed, leader)
+        observed.userRefusal = await self.userRefusal(of: observed, leader)
+        observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
+        if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
+        await self.addClients(places.cluster, &observed)
+        await self.observeSnapshots(places, &observed)
+        observed.archive = await self.archive(of: cluster, places, observed, beganAt)
+        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
+            let listings = self.archiveListings
+        {
+            observed.archives =
+                observed.storeTrouble == nil
+                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss) : listings.lastListing(of: places)
+        }
+        return observed
+    }
+
+    private func observeSnapshots(_ places: Places, _ observed: inout ObservedCluster) async {
+        let (store, owner) = (self.store(places.backups), places.snapshotOwner)
+        let look = await self.listings(places.backups).look(at: places.backups, for: owner) { () throws(BackupError) in
+            try await store.list(of: owner)
+        }
+        observed.snapshots = look.snapshots
+        observed.storeTrouble = look.trouble
+        if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
+    }
+
+    /// Archives the leader's log, since the leader is the first to know what is committed.
+    private func archive(
+        of cluster: EtcdCluster, _ places: Places, _ observed: ObservedCluster, _ observedAt: Timestamp
+    ) async -> ArchiveObservation? {
+        guard let spec = cluster.spec.backup?.archive, observed.snapshots?.conflict == nil else {
+            return await self.archives.state(of: cluster.storeKey, following: nil)
+        }
+        let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
+        let running = observed.processes.filter { $0.pid != nil && $0.data == .present }
+        guard let member = running.first(where: { $0.place.name == leader }) ?? running.first else { return nil }
+        let isLeader = member.place.name == leader
+        var said = observed.probes.first { isLeader && $0.name == leader }?.status
+        if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
+        let bucket = places.backups.isInBucket ? places.backups : nil
+        let source = LogArchives.Source(
+            cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool, bucket: bucket,
+            log: "\(member.place.dataDirectory)/member/wal", endpoints: running.map(\.place.clientURL),
+            credentials: self.credentials[member.place.clientURL],
+            commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) },
+            maxLag: spec.maxLag,
+            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil,
+            writer: places.snapshotOwner.writer)
+        return await self.archives.state(of: cluster.storeKey, following: source)
+    }
+
+    /// What a member says of its log under a leader that is none of ours; nil while it lacks something that the leader had
+    /// committed. It is asked after the leader: what it has then is all that was committed when the look began.
+    func follower(_ place: MemberPlace, of leader: StatusResponse) async -> StatusResponse? {
+        let status = try? await self.connect([place.clientURL], timeout: Self.probeTimeout).status()
+        guard let status, status.header.clusterID == leader.header.clusterID, status.raftIndex >= leader.raftIndex else {
+            return nil
+        }
+        return status
+    }
+
+    private func probe(
+        _ running: [MemberProcess], of cluster: EtcdCluster, _ authorities: [AuthorityStatus]?
+    ) async -> [MemberProbe] {
+        await withTaskGroup(of: MemberProbe.self) { group in
+            for process in running {
+                group.addTask {
+                    var probe = await self.probe(process.place)
+                    probe.provenAuthority = await self.provenAuthority(of: process, cluster, authorities)
+                    return probe
+                }
+            }
+            var probes: [MemberProbe] = []
+            for await probe in group { probes.append(probe) }
+            return probes.sorted { $0.name < $1.name }
+        }
+    }
+
+    private func probe(_ place: MemberPlace) async -> MemberProbe {
+        let connection = self.connect([place.clientURL], timeout: Self.probeTimeout)
+        do {
+            return MemberProbe(name: place.name, status: try await connection.status())
+        } catch {
+            var probe = MemberProbe(name: place.name, status: nil, failure: error.description)
+            probe.isRefusal = error.code == .unauthenticated || error.needsUser
+            probe.needsUser = error.needsUser
+            // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
+            if error.needsUser { probe.reachesQuorum = await Self.isAnswered(RangeRequest(key: [0]), connection) }
+            return probe
+        }
+    }
+
+    /// Whether a read is answered, be it with a refusal.
+    private static func isAnswered(_ read: RangeRequest, _ connection: MemberReader) async -> Bool {
+        do {
+            _ = try await connection.range(read)
+            return true
+        } catch {
+            return error.needsUser
+        }
+    }
+
+    /// Finds out whether etcd's users are on. Up to 3.5.27 everybody is told how a member is, and changes alone are refused.
+    private func userRefusal(of observed: ObservedCluster, _ leader: String?) async -> String? {
+        // Who was let in just now is not refused.
+        guard observed.root?.login != .asSpecified,
+            let process = observed.processes.first(where: { $0.place.name == leader })
+        else { return nil }
+        return await self.userRefusal(at: process.place.clientURL)
+    }
+
+    func userRefusal(at endpoint: String) async -> String? {
+        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
+        do {
+            _ = try await connection.range(RangeRequest(key: [0], serializable: true))
+            return nil
+        } catch {
+            return error.needsUser ? error.description : nil
+        }
+    }
+
+    /// The name of the leader. If several members claim to lead, the one with the newest term does.
+    /// - Parameter clusterID: See ``EtcdCluster/expectedClusterID(_:)``.
+    static func leader(_ observed: ObservedCluster, of clusterID: UInt64?) -> String? {
+        observed.probes.filter { probe in
+            guard let status = probe.status, clusterID == nil || status.header.clusterID == clusterID else { return false }
+            return status.leader != 0 && status.leader == status.header.memberID
+        }.max { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }?.name
+    }
+
+    /// The member list from the leader itself: another member's may be old.
+    private func membership(of observed: ObservedCluster, _ leader: String?) async -> ObservedMembership? {
+        guard let leader,
+            let place = observed.processes.first(where: { $0.place.name == leader })?.place
+        else { return nil }
+        return await self.membership(at: place.clientURL)
+    }
+
+    /// - Parameter isCurrent: Whether the list must be what a quorum has agreed on. Else it may be old.
+    func membership(at endpoint: String, isCurrent: Bool = true) async -> ObservedMembership? {
+        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
+        guard let list = try? await connection.memberList(MemberListRequest(linearizable: isCurrent)) else { return nil }
+        return ObservedMembership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
+    }
+
+    /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.
+    private func alarms(of observed: ObservedCluster, _ leader: String?) async -> [AlarmMember]? {
+        guard let leader,
+            let place = observed.processes.first(where: { $0.place.name == leader })?.place
+        else { return nil }
+        let errors = observed.probes.flatMap { $0.status?.errors ?? [] }
+        guard errors.contains(where: { $0.contains("alarm:") }) else { return [] }
+        let connection = self.connect([place.clientURL], timeout: Self.probeTimeout)
+        return try? await connection.alarms()
+    }
+}
+
+extension KeptSnapshots {
+    /// Nil where there are none, or one of them cannot be read: it may be the oldest.
+    fileprivate init?(_ observed: ObservedCluster, _ status: EtcdClusterStatus) {
+        let results = status.backup.verification?.results(for: []) ?? VerificationResults()
+        let usable = BackupCatalog(StoreContents(snapshots: observed.snapshots?.snapshots ?? []), results).usableSnapshots
+        guard observed.snapshots?.damaged.isEmpty == true, let since = usable.map(\.labels.takenAt).min() else { return nil }
+        var oldest: [UInt64: UInt64] = [:]
+        for snapshot in usable {
+            guard let id = UInt64(snapshot.labels.clusterID, radix: 16) else { return nil }
+            oldest[id] = min(oldest[id] ?? .max, snapshot.contents.raftIndex)
+        }
+        self.init(oldest: oldest, since: since)
+    }
+}

@@ -1,0 +1,42 @@
+public import ClusterState
+public import Resources
+
+/// How a plan observes a cluster: it has no way to change anything.
+public protocol Eyes: Sendable {
+    /// Observes everything once, with at most one probe of each member. Never throws: the observation names what could not be
+    /// read.
+    func observe(_ cluster: EtcdCluster) async -> ObservedCluster
+    /// See ``RuntimeReader/unusedMarks(of:)``.
+    func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
+    /// Why members cannot be restarted with the engine of the spec; see ``RuntimeReader/checkEngine(of:)``.
+    func engineRefusal(of cluster: EtcdCluster) async -> String?
+}
+
+extension Eyes {
+    public func engineRefusal(of cluster: EtcdCluster) async -> String? { nil }
+}
+
+/// How the operator observes a cluster and carries out an action: on the machine in production, in a simulation in tests.
+/// `decide` uses neither.
+public protocol Hands: Sendable {
+    /// Observes as ``Eyes`` do, and keeps in order what it comes by, such as marks.
+    func observe(_ cluster: EtcdCluster) async -> ObservedCluster
+    /// See ``RuntimeReader/unusedMarks(of:)``.
+    func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
+    /// Carries out one action.
+    func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome
+    /// Carries out one action, and reports its progress where it can.
+    func perform(
+        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
+    ) async throws -> Outcome
+}
+
+extension Hands {
+    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
+
+    public func perform(
+        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
+    ) async throws -> Outcome {
+        try await self.perform(action, on: cluster)
+    }
+}

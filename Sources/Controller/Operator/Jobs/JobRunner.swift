@@ -1,0 +1,166 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Synchronization
+
+/// Keeps the background jobs of all clusters: launches them, tracks their progress, and holds their results until the
+/// cluster's next turn. It decides nothing: `decide` starts and cancels jobs.
+///
+/// A cancelled job is forgotten at once, because one that is blocked on a hung file server may never end.
+final class JobRunner: Sendable {
+    typealias Work = @Sendable (_ progress: @escaping @Sendable (ActionProgress) -> Void) async -> Result<Outcome, ActionError>
+
+    /// A job that has ended.
+    struct Completion: Sendable {
+        var action: Action
+        var result: Result<Outcome, ActionError>
+    }
+
+    private struct Entry {
+        let number: Int
+        /// The cluster's key in the state store, and its uid.
+        let key: String
+        let uid: String
+        let kind: JobKind
+        let work: Work
+        var job: Job
+        var meter: ProgressMeter
+        /// An uptime.
+        var lastActivity: Duration
+        /// Nil while the job is queued.
+        var handle: (any JobHandle)?
+        var result: Result<Outcome, ActionError>?
+    }
+
+    private struct State {
+        /// Oldest first.
+        var entries: [Entry] = []
+        var lastNumber = 0
+    }
+
+    /// How many jobs of a kind run at once, over all clusters. Snapshots buffer their uploads in memory, and a verification
+    /// needs disk space for a whole restore.
+    private static let limits: [JobKind: Int] = [.snapshot: 8, .verification: 1]
+    /// A snapshot that has been idle for this long no longer counts toward the limit, so a hung store delays no other.
+    private static let idleLimit: Duration = .seconds(10)
+
+    private let executor: any JobExecutor
+    private let clock: any WallClock
+    private let onCompletion: @Sendable (_ key: String) -> Void
+    private let state = Mutex(State())
+
+    init(executor: any JobExecutor, clock: any WallClock, onCompletion: @escaping @Sendable (_ key: String) -> Void) {
+        self.executor = executor
+        self.clock = clock
+        self.onCompletion = onCompletion
+    }
+
+    func start(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, _ work: @escaping Work) {
+        let (job, now) = (Job(action, startedAt: self.clock.now()), self.clock.uptime())
+        self.state.withLock { state in
+            state.lastNumber += 1
+            state.entries.append(
+                Entry(
+                    number: state.lastNumber, key: cluster.storeKey, uid: cluster.metadata.uid, kind: kind, work: work,
+                    job: job,
+                    meter: ProgressMeter(start: now), lastActivity: now))
+        }
+        self.launchQueued()
+    }
+
+    /// Returns the cluster's running jobs, and removes and returns those that have ended.
+    func poll(_ cluster: EtcdCluster) -> (running: [JobKind: Job], completed: [Completion]) {
+        let key = cluster.storeKey
+        // An earlier cluster of the same name may have left some.
+        self.cancel { $0.key == key && $0.uid != cluster.metadata.uid }
+        let now = self.clock.uptime()
+        let own = self.state.withLock { state in
+            defer { state.entries.removeAll { $0.key == key && $0.result != nil } }
+            return state.entries.filter { $0.key == key }
+        }
+        var running: [JobKind: Job] = [:]
+        for entry in own where entry.result == nil {
+            var job = entry.job
+            job.isQueued = entry.handle == nil
+            job.idleTime = job.isQueued ? .zero : now - entry.lastActivity
+            // The last report before a stall says where the job is stuck.
+            if job.idleTime >= ProgressMeter.interval { job.sample = entry.meter.latest }
+            running[entry.kind] = job
+        }
+        return (running, own.compactMap { entry in entry.result.map { Completion(action: entry.job.action, result: $0) } })
+    }
+
+    func cancel(_ kinds: Set<JobKind>, of key: String) {
+        self.cancel { $0.key == key && kinds.contains($0.kind) }
+    }
+
+    /// Cancels every job, and gives each `grace` to clean up. A job that cannot be abandoned is waited for.
+    func shutDown(grace: Duration) async {
+        let cancelled = self.cancel { _ in true }
+        let handles = cancelled.compactMap(\.handle)
+        guard !handles.isEmpty else { return }
+        await within(grace, self.clock) { for handle in handles { await handle.wait() } }
+        for entry in cancelled where !entry.job.action.canBeAbandoned { await entry.handle?.wait() }
+    }
+
+    /// Returns when the jobs that are running now have ended.
+    func wait() async {
+        for handle in self.state.withLock({ $0.entries.compactMap(\.handle) }) { await handle.wait() }
+    }
+
+    @discardableResult
+    private func cancel(where isCancelled: (Entry) -> Bool) -> [Entry] {
+        let cancelled = self.state.withLock { state in
+            defer { state.entries.removeAll(where: isCancelled) }
+            return state.entries.filter(isCancelled)
+        }
+        for entry in cancelled { entry.handle?.cancel() }
+        self.launchQueued()
+        return cancelled
+    }
+
+    private func launchQueued() {
+        let now = self.clock.uptime()
+        self.state.withLock { state in
+            var active: [JobKind: Int] = [:]
+            for entry in state.entries where entry.handle != nil && entry.result == nil {
+                if entry.kind != .snapshot || now - entry.lastActivity < Self.idleLimit { active[entry.kind, default: 0] += 1 }
+            }
+            for index in state.entries.indices where state.entries[index].handle == nil {
+                let entry = state.entries[index]
+                guard active[entry.kind, default: 0] < Self.limits[entry.kind, default: .max] else { continue }
+                active[entry.kind, default: 0] += 1
+                state.entries[index].lastActivity = now
+                state.entries[index].handle = self.executor.launch(entry.job.action) {
+                    [number = entry.number, work = entry.work] in
+                    self.finish(number, await work { self.report($0, of: number) })
+                }
+            }
+        }
+    }
+
+    private func report(_ progress: ActionProgress, of number: Int) {
+        let now = self.clock.uptime()
+        self.update(number) { entry in
+            entry.lastActivity = now
+            entry.job.progress = progress
+            if let sample = entry.meter.report(progress, at: now) { entry.job.sample = sample }
+        }
+    }
+
+    private func finish(_ number: Int, _ result: Result<Outcome, ActionError>) {
+        let key = self.update(number) { $0.result = result }
+        self.launchQueued()
+        if let key { self.onCompletion(key) }
+    }
+
+    /// - Returns: The key of the job's cluster; nil if the job was cancelled.
+    @discardableResult
+    private func update(_ number: Int, _ body: (inout Entry) -> Void) -> String? {
+        self.state.withLock { state in
+            guard let index = state.entries.firstIndex(where: { $0.number == number }) else { return nil }
+            body(&state.entries[index])
+            return state.entries[index].key
+        }
+    }
+}

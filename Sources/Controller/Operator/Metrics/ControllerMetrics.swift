@@ -1,0 +1,20 @@
+public import ControllerRuntime
+internal import Resources
+
+/// What the controller counts of its own work.
+public struct ControllerMetrics: Sendable {
+    /// By `kind`, in seconds.
+    let reconcileDuration: Histogram
+    let queueDepth: Gauge
+    /// 1 while this controller leads.
+    let isLeader: Gauge
+    /// Has what is known of clusters, too.
+    let registry: MetricsRegistry
+
+    public init(_ registry: MetricsRegistry) {
+        self.registry = registry
+        self.reconcileDuration = registry.histogram(.reconcileDuration)
+        self.queueDepth = registry.gauge(.queueDepth)
+        self.isLeader = registry.gauge(.isLeader)
+    }
+}

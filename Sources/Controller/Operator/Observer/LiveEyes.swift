@@ -1,0 +1,217 @@
+public import Backups
+public import ClusterState
+public import EtcdAPI
+internal import EtcdWire
+public import Platform
+public import Resources
+public import Runtimes
+public import WALArchive
+
+/// Observes in production. Whatever it looks through can only be read, so a plan that looks with it changes nothing: no mark on
+/// a directory or a snapshot, no archive, no file.
+public struct LiveEyes: Eyes {
+    let runtime: any RuntimeReader
+    private let connector: any EtcdConnector
+    let store: @Sendable (BackupPlace) -> any SnapshotReader
+    let listings: @Sendable (BackupPlace) -> RemoteListings
+    let archives: any ArchiveReader
+    let authorities: any CertificateReader
+    /// What to show members, by client URL; anew at each look at a cluster.
+    let credentials: Credentials
+    let clock: any WallClock
+    /// Nil for those who look once.
+    let clientLooks: ClientLooks?
+    /// Nil if there is no disk to read WAL archives from.
+    var archiveListings: ArchiveListings?
+
+    /// How long one member may take to answer.
+    static let probeTimeout = LiveHands.probeTimeout
+
+    /// Eyes for those who change nothing.
+    /// - Parameter archives: Of these only what they last found is read.
+    public init(
+        runtime: any RuntimeReader, connector: any EtcdConnector,
+        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader, archives: LogArchives,
+        authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
+    ) {
+        // A person who asks wants to see what is there now, and waits longer for a directory than the controller does.
+        let buckets = RemoteListings(clock, lifetime: .zero, refreshPatience: RemoteListings.patience)
+        self.init(
+            runtime: runtime, connector: connector, store: store,
+            listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(5)) },
+            archives: SeenArchives { await archives.observation(of: $0) },
+            authorities: authorities, credentials: Credentials(), clock: clock, clientLooks: nil)
+    }
+
+    fileprivate init(
+        runtime: any RuntimeReader, connector: any EtcdConnector,
+        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader,
+        listings: @escaping @Sendable (BackupPlace) -> RemoteListings,
+        archives: any ArchiveReader, authorities: any CertificateReader, credentials: Credentials, clock: any WallClock,
+        clientLooks: ClientLooks?
+    ) {
+        self.runtime = runtime
+        self.connector = connector
+        self.store = store
+        self.archives = archives
+        self.listings = listings
+        self.authorities = authorities
+        self.credentials = credentials
+        self.clock = clock
+        self.clientLooks = clientLooks
+    }
+
+    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
+        (try? await self.runtime.unusedMarks(of: Places(cluster).cluster)) ?? []
+    }
+
+    public func engineRefusal(of cluster: EtcdCluster) async -> String? {
+        do throws(RuntimeError) {
+            try await self.runtime.checkEngine(of: Places(cluster).cluster)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+
+    /// Adds members that still serve clients though somebody deleted their directories. Without a place they would pass for
+    /// members that are gone.
+    func addDisplaced(
+        to processes: inout [MemberProcess], _ cluster: EtcdCluster, _ place: ClusterPlace
+    ) async throws(RuntimeError) {
+        let placed = Set(processes.map(\.place.name))
+        let missing = cluster.status.members.filter { $0.pid != nil && $0.host.isEmpty && !placed.contains($0.name) }
+        guard !missing.isEmpty else { return }
+        let known = missing.map {
+            MemberPlace(name: $0.name, clientURL: $0.endpoint, peerURL: $0.peerURL, dataDirectory: $0.dataDirectory)
+        }
+        processes += try await self.runtime.displaced(known, of: place)
+        processes.sort { $0.place.name < $1.place.name }
+    }
+
+    /// Asks with what the first of the members accepts.
+    func connect(_ endpoints: [String], timeout: Duration, as credentials: ClientCredentials? = nil) -> MemberReader {
+        let shown = credentials ?? endpoints.first.flatMap { self.credentials[$0] }
+        return MemberReader(connection: self.connector.connect(to: endpoints, timeout: timeout, as: shown))
+    }
+}
+
+/// A connection over which members are asked, and nothing is changed.
+struct MemberReader: Sendable {
+    private let connection: any EtcdConnection
+
+    fileprivate init(connection: any EtcdConnection) {
+        self.connection = connection
+    }
+
+    func status() async throws(EtcdError) -> StatusResponse { try await self.connection.status() }
+    func memberList(_ request: MemberListRequest) async throws(EtcdError) -> MemberListResponse {
+        try await self.connection.memberList(request)
+    }
+    func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse { try await self.connection.range(request) }
+    func isAuthEnabled() async throws(EtcdError) -> Bool { try await self.connection.isAuthEnabled() }
+    func alarms() async throws(EtcdError) -> [AlarmMember] { try await self.connection.alarm(AlarmRequest()).alarms }
+}
+
+/// Tells the state of clusters' archives.
+protocol ArchiveReader: Sendable {
+    /// - Parameters:
+    ///   - key: The cluster's, in the store.
+    ///   - source: What there is to follow; nil where the spec asks for no archive.
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation?
+}
+
+/// What the archives last found.
+private struct SeenArchives: ArchiveReader {
+    let look: @Sendable (String) async -> ArchiveObservation?
+
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
+        guard source != nil else { return nil }
+        return await self.look(key)
+    }
+}
+
+// MARK: While leading
+
+extension LiveHands {
+    /// Observes, and keeps in order what it comes by: places and snapshots without a mark get one, and the archive follows what
+    /// it is to follow.
+    public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
+        var unsynchronized: String?
+        do { try await self.authorities.synchronize(cluster) } catch { unsynchronized = error.message }
+        var observed = await self.eyes.observe(cluster)
+        if let unsynchronized {
+            observed.authorities = nil
+            observed.authorityFailure = unsynchronized
+        }
+        let place = Places(cluster).cluster
+        observed.figures = self.figures.look(at: observed.processes, of: place) { self.credentials[$0] }
+        await self.keepRecord(of: cluster, observed)
+        // People may have made root themselves: when the spec names another password, theirs is needed to change it.
+        if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
+            _ = try? await self.authorities.keepRootPassword(of: cluster)
+        }
+        self.compareData(of: place, &observed)
+        return observed
+    }
+
+    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
+        await self.eyes.unusedMarks(of: cluster)
+    }
+
+    private var eyes: LiveEyes {
+        let store = self.store
+        var eyes = LiveEyes(
+            runtime: TendedRuntime(runtime: self.runtime), connector: self.connector,
+            store: { TendedSnapshots(store: store($0)) }, listings: { [listings] _ in listings },
+            archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
+            credentials: self.credentials, clock: self.clock, clientLooks: self.clientLooks)
+        eyes.archiveListings = self.archiveListings
+        return eyes
+    }
+}
+
+private struct TendedRuntime: RuntimeReader {
+    let runtime: any Runtime
+
+    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+        try await self.runtime.tend(cluster)
+    }
+    func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+        try await self.runtime.displaced(known, of: cluster)
+    }
+    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) { try await self.runtime.checkEngine(of: cluster) }
+    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] {
+        try await self.runtime.strangers(of: cluster)
+    }
+    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+        try await self.runtime.unusedMarks(of: cluster)
+    }
+    func takenNames(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+        try await self.runtime.takenNames(of: cluster)
+    }
+    func hosts(for cluster: ClusterPlace) async -> [Host] { await self.runtime.hosts(for: cluster) }
+    func removed(of cluster: ClusterPlace) async -> RemovedListing? { await self.runtime.removed(of: cluster) }
+    func volumes(of cluster: ClusterPlace) async -> VolumeSight? { await self.runtime.volumes(of: cluster) }
+    func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+        try await self.runtime.found(for: cluster)
+    }
+}
+
+private struct TendedSnapshots: SnapshotReader {
+    let store: any SnapshotStore
+
+    func list() async throws(BackupError) -> SnapshotListing { try await self.store.list() }
+    func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing { try await self.store.tend(owner) }
+}
+
+private struct FollowedArchives: ArchiveReader {
+    let archives: LogArchives
+    let connector: any EtcdConnector
+
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
+        if let source { return await self.archives.follow(key, source, self.connector) }
+        await self.archives.end(key)
+        return nil
+    }
+}

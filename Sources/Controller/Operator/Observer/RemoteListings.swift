@@ -1,0 +1,166 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Synchronization
+
+/// What backup stores have listed. A directory may be on a file server, so it is treated like a bucket. Whoever looks waits for
+/// an answer for a moment only: until there is one, what was listed before counts, with its time. So a store that is away holds
+/// nobody up.
+package final class RemoteListings: Sendable {
+    typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
+
+    /// How long a store may take before that counts as a problem. A look waits so long if it has no usable listing.
+    package static let patience = BackupThreads.responseTimeout
+    /// How long a bucket's answer counts while this controller changes nothing there. Buckets charge for each request; a
+    /// directory is listed at every look.
+    static let lifetime: Duration = .seconds(60)
+    /// How long after an error the store is left alone.
+    static let pause: Duration = .seconds(5)
+
+    /// What is known of a store.
+    struct Look: Sendable, Hashable {
+        var snapshots: SnapshotListing?
+        /// Nil where they are as the store has them now.
+        var trouble: StoreTrouble?
+    }
+
+    /// The last look at a store, which is one cluster's.
+    private struct Seen {
+        var owner: SnapshotOwner
+        var snapshots: SnapshotListing?
+        var listedAt: Timestamp?
+        var error: BackupError?
+        /// When the store was asked that gave this error.
+        var erredAt: Timestamp?
+        /// Since when no look found an answer without an error.
+        var troubledSince: Timestamp?
+        /// When the store was asked last, and whether that answer is still to come, or came when nobody waited any more.
+        var askedAt: (time: Timestamp, uptime: Duration)?
+        var isOut = false
+        var isNews = false
+        /// How often this controller changed the store before it was asked.
+        var changes = 0
+        /// The same for ``snapshots``.
+        var listedChanges = 0
+
+        init(_ owner: SnapshotOwner) { self.owner = owner }
+    }
+
+    /// Clusters may share a directory.
+    private struct Key: Hashable {
+        var path: String
+        var uid: String
+    }
+
+    private struct State {
+        var seen: [Key: Seen] = [:]
+        /// How often this controller changed each store, by its path.
+        var changes: [String: Int] = [:]
+    }
+
+    private let clock: any WallClock
+    private let lifetime: Duration
+    private let patience: Duration
+    private let refreshPatience: Duration
+    private let isBounded: Bool
+    private let state = Mutex(State())
+
+    /// - Parameters:
+    ///   - lifetime: Zero for those who want to see what is there now.
+    ///   - refreshPatience: How long a look waits when it only checks whether the last answer still holds.
+    ///   - isBounded: False to wait for every answer, however long it takes.
+    init(
+        _ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime, patience: Duration = RemoteListings.patience,
+        refreshPatience: Duration = .milliseconds(250), isBounded: Bool = true
+    ) {
+        self.clock = clock
+        self.lifetime = lifetime
+        self.patience = patience
+        self.refreshPatience = refreshPatience
+        self.isBounded = isBounded
+    }
+
+    /// Waits for work on a store, but no longer than `limit`. The work continues by itself then.
+    func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
+        guard self.isBounded else { return await work() }
+        await within(limit, self.clock, work)
+    }
+
+    func forget(_ uid: String) {
+        self.state.withLock { $0.seen = $0.seen.filter { $0.key.uid != uid } }
+    }
+
+    /// Says that this controller has changed a store, or tried to: it is asked again at the next look.
+    func change(_ place: BackupPlace) {
+        self.state.withLock { $0.changes[place.path, default: 0] += 1 }
+    }
+
+    /// What a cluster has in a store.
+    func look(at place: BackupPlace, for owner: SnapshotOwner, _ list: @escaping List) async -> Look {
+        let key = Key(path: place.path, uid: owner.uid)
+        if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
+            await self.wait(atMost: patience) {
+                let answer: Result<SnapshotListing, BackupError>
+                do throws(BackupError) { answer = .success(try await list()) } catch { answer = .failure(error) }
+                self.receive(answer, key, owner)
+            }
+        }
+        return self.take(key)
+    }
+
+    /// - Returns: How long to wait for the answer; nil if the store is not to be asked now.
+    private func begin(_ key: Key, _ owner: SnapshotOwner, lifetime: Duration) -> Duration? {
+        let (time, uptime) = (self.clock.now(), self.clock.uptime())
+        return self.state.withLock { state in
+            var seen = state.seen[key].flatMap { $0.owner == owner ? $0 : nil } ?? Seen(owner)
+            guard !seen.isOut else { return nil }
+            let changes = state.changes[key.path] ?? 0
+            let isRefresh = seen.askedAt != nil && seen.changes == changes
+            if isRefresh, let askedAt = seen.askedAt {
+                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? lifetime : min(lifetime, Self.pause)
+                if uptime - askedAt.uptime < lasts { return nil }
+            }
+            seen.askedAt = (time, uptime)
+            seen.isOut = true
+            seen.changes = changes
+            state.seen[key] = seen
+            return isRefresh ? self.refreshPatience : self.patience
+        }
+    }
+
+    private func receive(_ answer: Result<SnapshotListing, BackupError>, _ key: Key, _ owner: SnapshotOwner) {
+        self.state.withLock { state in
+            guard var seen = state.seen[key], seen.owner == owner else { return }
+            seen.isOut = false
+            seen.isNews = true
+            switch answer {
+            case .success(let snapshots):
+                (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)
+                seen.listedChanges = seen.changes
+            case .failure(let error): (seen.error, seen.erredAt) = (error, seen.askedAt?.time)
+            }
+            state.seen[key] = seen
+        }
+    }
+
+    private func take(_ key: Key) -> Look {
+        let (now, uptime) = (self.clock.now(), self.clock.uptime())
+        return self.state.withLock { state in
+            guard var seen = state.seen[key] else { return Look() }
+            defer { state.seen[key] = seen }
+            seen.isNews = false
+            let silence = BackupError(.unavailable, "\(key.path): the store has not answered yet")
+            let isUsable = seen.snapshots != nil && seen.listedChanges == seen.changes
+            let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.patience)
+            guard let error = isLate ? seen.error ?? silence : seen.error else {
+                seen.troubledSince = nil
+                return Look(snapshots: seen.snapshots)
+            }
+            let since = seen.troubledSince ?? (seen.isOut ? seen.askedAt?.time : nil) ?? now
+            seen.troubledSince = since
+            let trouble = StoreTrouble(
+                error, since: since, listedAt: seen.listedAt, askedAt: seen.error == nil ? seen.askedAt?.time : seen.erredAt)
+            return Look(snapshots: seen.snapshots, trouble: trouble)
+        }
+    }
+}

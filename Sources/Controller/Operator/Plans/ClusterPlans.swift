@@ -1,0 +1,97 @@
+internal import ClusterState
+public import ControllerRuntime
+internal import Planning
+public import Platform
+public import Resources
+
+/// Tells what would be done for clusters, those that are there and those that are only thought of. It can look, and has nothing
+/// to write with.
+public struct ClusterPlans: Sendable {
+    private let objects: ObjectReader
+    private let eyes: any Eyes
+    private let clock: any WallClock
+    private let baseDirectory: String
+    private let zones: @Sendable (String) -> ZoneRules?
+
+    /// - Parameters:
+    ///   - baseDirectory: See ``ClusterReconciler``.
+    ///   - zones: The rules of a time zone, by IANA name.
+    public init(
+        objects: ObjectReader, eyes: any Eyes, clock: any WallClock, baseDirectory: String,
+        zones: @escaping @Sendable (String) -> ZoneRules?
+    ) {
+        self.objects = objects
+        self.eyes = eyes
+        self.clock = clock
+        self.baseDirectory = baseDirectory
+        self.zones = zones
+    }
+
+    /// - Parameters:
+    ///   - cluster: As it is stored, or as it would be.
+    ///   - proposed: Another spec to plan for: what a file says of the cluster is not asked about then.
+    public func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec? = nil) async throws -> Plan {
+        let dropsAuth = cluster.spec.auth != nil && proposed.map { $0.auth == nil } == true
+        var cluster = cluster
+        if let proposed {
+            cluster.spec = proposed
+            cluster.metadata.annotations[SpecFileNote.annotation] = nil
+        }
+        var input = try await self.input(for: cluster)
+        if Draft(input).changesEngine { input.observed.engineRefusal = await self.eyes.engineRefusal(of: cluster) }
+        var plan = Planner.plan(input)
+        if dropsAuth {
+            plan.summary +=
+                " Without spec.auth, authentication stays enabled and the controller keeps its access as root; to turn it off, "
+                + "run `etcdctl auth disable` afterwards."
+        }
+        return plan
+    }
+
+    /// What `decide` would be given now.
+    func input(for cluster: EtcdCluster) async throws -> DecisionInput {
+        var cluster = cluster
+        if cluster.metadata.annotations[baseDirectoryAnnotation] == nil {
+            cluster.metadata.annotations[baseDirectoryAnnotation] = self.baseDirectory
+        }
+        var requests = try await ClusterReconciler.listedRequests(self.objects)(cluster)
+        _ = requests.removeOthers(than: cluster)
+        let now = self.clock.now()
+        var memory = ClusterMemory()
+        memory.follow(now: now, uptime: self.clock.uptime())
+        return DecisionInput(
+            cluster: cluster, requests: requests, observed: try await self.observe(cluster), memory: memory, now: now,
+            zones: cluster.spec.zones(self.zones))
+    }
+
+    /// What the reconciler would see once it has freed what no cluster uses.
+    private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
+        let observed = await self.eyes.observe(cluster)
+        guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil,
+            let mark = try await self.objects.unused(await self.eyes.unusedMarks(of: cluster)).first
+        else { return observed }
+        var marked = cluster
+        marked.metadata.uid = mark
+        return await self.eyes.observe(marked)
+    }
+}
+
+extension ObjectReader {
+    /// Of some uids those that no cluster has, sorted; none where that is not certain.
+    func unused(_ uids: Set<String>) async throws(ObjectStoreError) -> [String] {
+        guard !uids.isEmpty else { return [] }
+        let clusters = try await self.list(EtcdCluster.self)
+        return clusters.unreadable.isEmpty ? uids.subtracting(clusters.items.map(\.metadata.uid)).sorted() : []
+    }
+}
+
+extension EtcdClusterSpec {
+    /// The rules of the time zones that it names.
+    func zones(_ rules: (String) -> ZoneRules?) -> [String: ZoneRules] {
+        var zones: [String: ZoneRules] = [:]
+        for name in [self.backup?.timeZone, self.maintenance.defragmentation?.timeZone].compactMap(\.self) {
+            zones[name] = rules(name)
+        }
+        return zones
+    }
+}

@@ -1,0 +1,41 @@
+public import ControllerRuntime
+public import EtcdAPI
+public import EtcdWire
+internal import Resources
+
+/// The controller's store as people see it. While it takes no changes, what it holds about clusters may be old; every cluster
+/// that is read says so then, since no status can be stored that would.
+public struct ToldStore: ForwardingStore {
+    private let store: KeptStore
+
+    public init(_ store: KeptStore) { self.store = store }
+
+    /// The condition's type.
+    static let condition = "StatusStored"
+
+    static func tell(_ problem: StoreProblem, of cluster: EtcdCluster) -> EtcdCluster {
+        var cluster = cluster
+        cluster.status.conditions.removeAll { $0.type == Self.condition }
+        cluster.status.conditions.append(
+            Condition(
+                type: Self.condition, status: .false, reason: problem.reason,
+                message: "What is shown may be old. The controller's store takes no changes: \(problem)",
+                observedGeneration: cluster.metadata.generation, lastTransitionTime: problem.since))
+        if cluster.status.phase == .running { cluster.status.phase = .degraded }
+        return cluster
+    }
+
+    public func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse {
+        var response = try await self.store.range(request)
+        guard let problem = self.store.problem else { return response }
+        let prefix = Array(EtcdCluster.keyPrefix.utf8)
+        for index in response.kvs.indices where response.kvs[index].key.starts(with: prefix) {
+            let row = response.kvs[index]
+            guard let cluster = try? EtcdCluster(stored: row.value, modRevision: row.modRevision) else { continue }
+            response.kvs[index].value = Self.tell(problem, of: cluster).storedBytes()
+        }
+        return response
+    }
+
+    public func upstream() -> any StoreClient { self.store }
+}

@@ -1,0 +1,274 @@
+package import ClusterState
+internal import Domain
+package import EtcdWire
+internal import Platform
+package import Resources
+package import Runtimes
+
+/// Why a member that is not silent tells the controller nothing. Nothing is known to be wrong with such a member.
+enum Refusal: Hashable {
+    /// They do not accept each other's certificates.
+    case certificates(String)
+    /// etcd's users are on, and the controller is none.
+    case user(String)
+    /// Another cluster answers at its port.
+    case stranger(String)
+
+    /// For people.
+    var words: String {
+        switch self {
+        case .certificates(let words), .user(let words), .stranger(let words): words
+        }
+    }
+}
+
+/// All that is known about one member: its place, its entry in etcd's list, its answer.
+struct MemberView: Hashable {
+    var name: String
+    /// Nil when it has no place on the machine.
+    var process: MemberProcess?
+    /// Nil when etcd's list does not hold it, or is not known.
+    var entry: Member?
+    /// Nil when it did not answer.
+    var response: StatusResponse?
+    var refusal: Refusal?
+    /// Whether it refuses the controller, and was seen to reach a quorum.
+    var reachesQuorum = false
+    /// Its part of the last status.
+    var previous: MemberStatus?
+    /// Whether it is a member of an adopted cluster that is to leave: it has no process of ours.
+    var isAdopted = false
+    /// What such a member answered; nil where it was not asked.
+    var adopted: AdoptedMember?
+
+    var isRunning: Bool { self.process?.pid != nil }
+    /// Its machine does not answer: nothing can be done there, and nothing follows from what is not seen.
+    var isUnseen: Bool { self.process?.isUnseen ?? false }
+    var endpoint: String? { self.process?.place.clientURL ?? self.adopted.flatMap { $0.endpoint.isEmpty ? nil : $0.endpoint } }
+    var isLearner: Bool { self.entry?.isLearner ?? (self.response?.isLearner ?? (self.previous?.state == .learner)) }
+    /// It answers and follows a leader.
+    var isHealthy: Bool { (self.isRunning || self.isAdopted) && ((self.response?.leader ?? 0) != 0 || self.reachesQuorum) }
+    /// It follows a leader, or refuses to say.
+    var mayFollow: Bool { self.refusal != nil || (self.response?.leader ?? 0) != 0 }
+    /// It was to go when it was last seen, and no list says otherwise: a member of the cluster that a restore replaced, say.
+    var isFormer: Bool { self.entry == nil && self.previous?.state == .removing }
+    /// Its data is gone, and a restart does not bring it back.
+    var isLost: Bool {
+        guard let process = self.process else { return !self.isAdopted }
+        return process.data == .lost
+    }
+
+    var id: UInt64? {
+        if let id = self.entry?.id { return id }
+        if let id = self.response?.header.memberID, id != 0 { return id }
+        return self.previous.flatMap { UInt64($0.id, radix: 16) }
+    }
+}
+
+/// A cluster put together from an observation and the last status.
+struct ClusterView {
+    /// Every member of etcd's list (when known; of the last status when not), and every place; sorted by name.
+    var members: [MemberView]
+    /// Whether the leader's member list is known.
+    var membershipKnown: Bool
+    var clusterID: UInt64?
+    /// The name of the member that leads, when it answers.
+    var leader: String?
+    /// Places on machines that do not answer, of members that are none any more. They are cleared once the machine is back.
+    private(set) var abandoned: [String] = []
+
+    init(_ given: DecisionInput) {
+        let input = given.withAdopted
+        let observed = input.observed
+        let previous = input.cluster.status.members
+        var members: [MemberView] = []
+        for process in observed.processes {
+            let place = process.place
+            let probe = observed.probes.first { $0.name == place.name }
+            let known = previous.first { $0.name == place.name }
+            let isStranger =
+                probe?.status?.isStranger(at: known, of: input.cluster.status.clusterID, observed.membership) ?? false
+            let response = isStranger ? nil : probe?.status
+            let entry = observed.membership?.entry(of: place, response: response, previous: known)
+            if process.isUnseen, entry == nil, input.leavesAlone(place.name) {
+                self.abandoned.append(place.name)
+                continue
+            }
+            members.append(
+                MemberView(
+                    name: place.name, process: process, entry: entry, response: response,
+                    refusal: isStranger ? .stranger(Self.strangerWords(probe, place)) : probe?.refusal,
+                    reachesQuorum: probe?.reachesQuorum ?? false, previous: known))
+        }
+        if let membership = observed.membership {
+            let placed = Set(members.compactMap { $0.entry?.id })
+            for entry in membership.members where !placed.contains(entry.id) {
+                let id = String(entry.id, radix: 16)
+                let known = previous.first { $0.id == id }
+                var name = known?.name ?? (entry.name.isEmpty ? "member-\(id)" : entry.name)
+                // Members of an adopted cluster may share a name.
+                if input.adoption != nil, members.contains(where: { $0.name == name }) { name = "member-\(id)" }
+                var member = MemberView(name: name, process: nil, entry: entry, response: nil, previous: known)
+                member.follow(input.adoption, observed.adopted?.members.first { $0.entry.id == entry.id })
+                members.append(member)
+            }
+        } else {
+            let placed = Set(members.map(\.name))
+            for member in previous where !placed.contains(member.name) && !member.id.isEmpty {
+                var view = MemberView(name: member.name, process: nil, entry: nil, response: nil, previous: member)
+                let seen = observed.adopted?.members.first { String($0.entry.id, radix: 16) == member.id }
+                view.follow(input.adoption, seen)
+                members.append(view)
+            }
+        }
+        self.members = members.sorted { $0.name.naturallyPrecedes($1.name) }
+        self.membershipKnown = observed.membership != nil
+        self.clusterID = observed.membership?.clusterID
+        self.leader =
+            self.members.first { view in
+                guard let response = view.response, response.leader != 0, !self.isForeign(view) else { return false }
+                return response.leader == response.header.memberID
+            }?.name
+    }
+
+    private static func strangerWords(_ probe: MemberProbe?, _ place: MemberPlace) -> String {
+        let id = String(probe?.status?.header.clusterID ?? 0, radix: 16)
+        return "another cluster, \(id), answers at its port, \(place.clientURL)"
+    }
+
+    /// Whether a member answers for another cluster: the one before a restore, whose machine was away then.
+    func isForeign(_ member: MemberView) -> Bool {
+        guard let own = self.clusterID, let id = member.response?.header.clusterID else { return false }
+        return id != 0 && id != own
+    }
+
+    subscript(name: String) -> MemberView? {
+        self.members.first { $0.name == name }
+    }
+
+    /// The members that vote: from etcd's list when known; else those the last status knew, or whose data is there.
+    var voters: [MemberView] {
+        if self.membershipKnown {
+            return self.members.filter { $0.entry != nil && !$0.isLearner }
+        }
+        return self.members.filter { member in
+            guard !member.isLearner else { return false }
+            return !(member.previous?.id ?? "").isEmpty || member.process?.data == .present
+        }
+    }
+
+    var learners: [MemberView] {
+        self.members.filter { $0.entry != nil && $0.isLearner }
+    }
+
+    /// Members of etcd's list.
+    var listed: [MemberView] {
+        self.members.filter { $0.entry != nil }
+    }
+
+    static func quorum(of voters: Int) -> Int {
+        voters / 2 + 1
+    }
+
+    /// The leader answers, gave its member list, and a majority of voters follows it.
+    var isQuorate: Bool {
+        guard self.membershipKnown, let leader = self.leader.flatMap({ self[$0] }), let leaderID = leader.response?.leader
+        else {
+            return false
+        }
+        let voters = self.voters
+        let following = voters.filter { $0.isHealthy && $0.response?.leader == leaderID }
+        return following.count >= Self.quorum(of: voters.count)
+    }
+
+    /// Whether there is a quorum, be it one that tells the controller nothing.
+    var isServing: Bool { self.isQuorate || self.voters.contains(where: \.reachesQuorum) }
+
+    /// How many more voters may fail before quorum is lost; negative when it is lost.
+    var tolerance: Int {
+        let voters = self.voters
+        return voters.filter(\.isHealthy).count - Self.quorum(of: voters.count)
+    }
+
+    /// The endpoints to send a cluster-wide call to: the leader first, then healthy voters.
+    var endpoints: [String] {
+        let healthy = self.voters.filter(\.isHealthy)
+        let leader = healthy.filter { $0.name == self.leader }
+        return (leader + healthy.filter { $0.name != self.leader }).compactMap(\.endpoint)
+    }
+
+    /// The highest store revision that any member answered with.
+    var revision: Int64 {
+        self.members.compactMap { $0.response?.header.revision }.max() ?? 0
+    }
+}
+
+extension DecisionInput {
+    /// Whether nothing can be done about a silent member that no list has. A pod can be told to end, wherever it is: only one
+    /// that is being added, or is older than a restore, is left alone.
+    fileprivate func leavesAlone(_ member: String) -> Bool {
+        let operation = self.cluster.status.operation
+        if operation?.type == .restore { return true }
+        guard self.observed.membership != nil else { return false }
+        let isAddition = operation?.type == .scaleUp && operation?.member == member
+        return isAddition || Places(self.cluster).cluster.runtime != .pods
+    }
+}
+
+extension MemberProbe {
+    fileprivate var refusal: Refusal? {
+        guard self.isRefusal, let failure = self.failure else { return nil }
+        return self.needsUser ? .user(failure) : .certificates(failure)
+    }
+}
+
+extension StatusResponse {
+    /// Whether another cluster answers at the port of a member of this one. Such an answer tells nothing of the member: it is
+    /// neither lost nor a former one.
+    /// - Parameters:
+    ///   - known: The member as it was last seen.
+    ///   - clusterID: The member's own, hexadecimal.
+    package func isStranger(at known: MemberStatus?, of clusterID: String?, _ membership: ObservedMembership?) -> Bool {
+        guard let clusterID, self.header.clusterID != 0, String(self.header.clusterID, radix: 16) != clusterID,
+            let known, !known.id.isEmpty, known.state != .removing
+        else { return false }
+        return membership?.members.contains { String($0.id, radix: 16) == known.id } ?? true
+    }
+}
+
+extension ObservedMembership {
+    /// The entry of the member at a place: the one with the id that the member reports, or last had. The peer URL identifies
+    /// only a member that never answered, since it may change.
+    package func entry(of place: MemberPlace, response: StatusResponse?, previous: MemberStatus?) -> Member? {
+        if let id = response?.header.clusterID, id != 0, id != self.clusterID { return nil }
+        let said = response.flatMap { $0.header.clusterID == self.clusterID ? $0.header.memberID : nil }
+        let known = previous.flatMap { UInt64($0.id, radix: 16) }
+        return self.members.first { $0.id == said } ?? self.members.first { $0.id == known }
+            ?? self.members.first { $0.peerURLs.contains { $0.address == place.peerURL.address } }
+    }
+}
+
+extension String {
+    /// A URL without its scheme: members that change to TLS keep their port.
+    package var address: Substring { self.firstRange(of: "://").map { self[$0.upperBound...] } ?? self[...] }
+
+    /// Orders `orders-2` before `orders-10`.
+    func naturallyPrecedes(_ other: String) -> Bool {
+        func split(_ name: String) -> (String, Int)? {
+            guard let dash = name.lastIndex(of: "-"), let number = Int(name[name.index(after: dash)...]) else { return nil }
+            return (String(name[..<dash]), number)
+        }
+        if let left = split(self), let right = split(other), left.0 == right.0 { return left.1 < right.1 }
+        return self < other
+    }
+}
+
+extension EtcdCluster {
+    /// The cluster whose leader counts; nil for any, and 0 for none. After a restore, members of the cluster before may come
+    /// back with their machines: they have a leader too, and of a later term.
+    package func expectedClusterID(_ probes: [MemberProbe]) -> UInt64? {
+        if let id = self.status.clusterID { return UInt64(id, radix: 16) }
+        guard case .restore(let restoration)? = self.status.operation.flatMap({ Operation($0) })?.change else { return nil }
+        return probes.first { $0.name == restoration.member }?.status?.header.clusterID ?? 0
+    }
+}

@@ -1,0 +1,25 @@
+package import Backups
+package import Platform
+package import Resources
+
+extension ModelCluster {
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ now: Timestamp) -> SnapshotProof {
+        var proof = SnapshotProof(manifest, level == .restore ? .restored : .checked, at: now)
+        if let obstacle = self.proofObstacle {
+            proof.result = .unknown
+            proof.message = obstacle
+        } else if self.damagedSnapshots.contains(manifest.name) {
+            proof.result = .damaged
+            proof.message = "at byte 1: a bit is wrong"
+        }
+        return proof
+    }
+}
+
+extension SnapshotProof {
+    package init(_ manifest: SnapshotManifest, _ result: Result, at time: Timestamp) {
+        self.init(
+            snapshot: manifest.name, number: manifest.number, takenAt: manifest.labels.takenAt,
+            revision: manifest.contents.reached, result: result, time: time)
+    }
+}

@@ -1,0 +1,110 @@
+public import ClusterState
+internal import Platform
+public import Resources
+
+/// Runs `decide` on a model of the cluster in which no fault occurs, and lists the steps.
+public enum Planner {
+    /// The most steps in a plan.
+    public static let limit = 200
+
+    public static func plan(_ start: DecisionInput) -> Plan {
+        var input = start
+        input.isPlan = true
+        var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
+        var steps: [PlanStep] = []
+        var blocked: [BlockedAction] = []
+        var idle = 0
+        var synced: Condition?
+        while steps.count < self.limit, idle < 20 {
+            let decision = decide(input)
+            blocked = decision.blocked
+            synced = synced ?? decision.status.conditions.first { $0.type == "Synced" }
+            input.memory = decision.memory
+            input.cluster.status = decision.status
+            input.requests.apply(decision)
+            input.now = input.now + max(decision.requeueAfter, .milliseconds(10))
+            guard let action = decision.action else {
+                let isOver = decision.status.operation == nil && decision.requeueAfter >= Draft.steadyInterval
+                idle = isOver ? 20 : idle + 1
+                continue
+            }
+            idle = 0
+            let before = ClusterView(input).tolerance
+            guard let outcome = try? model.perform(action, now: input.now) else { break }
+            input.memory.record(outcome, of: action, at: input.now)
+            input.observed = model.observe(input.cluster)
+            input.observed.engineRefusal = start.observed.engineRefusal
+            steps.append(
+                PlanStep(
+                    action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),
+                    toleranceAfter: max(ClusterView(input).tolerance, -1)))
+            if action == .forget { break }
+        }
+        guard let synced, synced.status == .false else {
+            return Plan(steps: steps, blocked: blocked, summary: self.summary(steps, blocked, isAsFile: true))
+        }
+        let summary = "\(self.summary(steps, blocked, isAsFile: false)) \(self.doubt(synced.reason))"
+        var plan = Plan(steps: steps, blocked: blocked, summary: summary)
+        plan.notes = [synced.message]
+        return plan
+    }
+
+    /// What is to be known of a plan whose spec is not what the cluster's file says.
+    /// - Parameter reason: Of the condition `Synced`.
+    private static func doubt(_ reason: String) -> String {
+        switch reason {
+        case "SpecRejected": "Its spec file is refused, and nothing of it is in this plan."
+        case "NotRead": "Its spec file has changed since, and is not read yet."
+        case "Duplicate": "More than one spec file has the cluster."
+        default: "Its spec file differs from its current spec."
+        }
+    }
+
+    private static func summary(_ steps: [PlanStep], _ blocked: [BlockedAction], isAsFile: Bool) -> String {
+        if steps.isEmpty {
+            return blocked.isEmpty
+                ? isAsFile
+                    ? "Nothing to do: the cluster is as its spec says." : "Nothing to do for the cluster's current spec."
+                : "Nothing can be done now: \(blocked[0].action) is blocked (\(blocked[0].reason))."
+        }
+        let worst = steps.map(\.risk).max { $0.rank < $1.rank } ?? .none
+        return "\(steps.count) step\(steps.count == 1 ? "" : "s"); the highest risk is \(worst.rawValue)."
+    }
+}
+
+extension PlanStep.Risk {
+    var rank: Int {
+        Self.allCases.firstIndex(of: self) ?? 0
+    }
+}
+
+extension Action {
+    /// What carrying it out may cost.
+    public var risk: PlanStep.Risk {
+        switch self {
+        case .provision, .addLearner, .takeSnapshot, .discardStagedData, .resolveTarget, .disarmNoSpace, .forget, .promote:
+            .none
+        case .makeAuthority, .changeAuthority, .issueCertificates, .updatePeerURL, .removeAuthority, .proveSnapshot: .none
+        case .start, .compact, .removeMember, .restore, .enableAuthentication, .changeRootPassword: .none
+        case .enableDowngrade, .cancelDowngrade, .takeOver: .none
+        case .moveLeader: .leaderChange
+        case .stop, .restart, .defragment: .memberRestart
+        case .retire: .dataMove
+        case .removeSnapshots, .clearRemoved, .deleteData: .dataLoss
+        }
+    }
+}
+
+extension Requests {
+    /// The requests after a decision was written down.
+    mutating func apply(_ decision: Decision) {
+        for snapshot in decision.snapshots {
+            self.snapshots.removeAll { $0.metadata.name == snapshot.metadata.name }
+            if snapshot.status.phase == .pending || snapshot.status.phase == .inProgress { self.snapshots.append(snapshot) }
+        }
+        for restore in decision.restores {
+            self.restores.removeAll { $0.metadata.name == restore.metadata.name }
+            if restore.status.phase != .succeeded, restore.status.phase != .failed { self.restores.append(restore) }
+        }
+    }
+}

@@ -1,0 +1,225 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+package import Resources
+
+/// Says what there is to restore a cluster from, and what of it will go. Pure, and from the same ``BackupCatalog`` as restores
+/// and retention.
+package enum BackupAccount {
+    /// - Parameter input: What `decide` would be given now.
+    package static func report(_ input: DecisionInput) -> BackupReport {
+        var draft = Draft(input)
+        draft.measureArchive()
+        var report = BackupReport(time: input.now)
+        guard let listing = input.observed.snapshots else {
+            report.notes = [draft.unreadableStore]
+            return report
+        }
+        report.others = listing.others.map(BackupRow.init)
+        report.damaged = listing.damaged.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
+        let catalog = BackupCatalog(input.observed, draft.status, includesSpool: true)
+        self.addDamage(catalog, draft, to: &report)
+        self.addSnapshots(catalog, draft, to: &report)
+        self.addProofs(draft, to: &report)
+        self.addTimes(catalog, draft, to: &report)
+        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(draft.name) }
+        self.addNotes(draft, to: &report)
+        guard draft.cluster.metadata.namespace == ObjectMeta(name: "").namespace else {
+            // The command knows the default namespace alone.
+            report.newestCommand = nil
+            for place in report.stretches.indices { report.stretches[place].command = "" }
+            report.notes.append("in this namespace, an EtcdRestore of it restores the cluster")
+            return report
+        }
+        return report
+    }
+
+    private static func command(_ cluster: String, to time: Timestamp? = nil) -> String {
+        let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
+        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: cluster))
+        restore.spec.source = source
+        return restore.planCommand
+    }
+
+    /// Adds what verification found damaged, and the damage in the WAL archive of the backup store.
+    private static func addDamage(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        for snapshot in catalog.timelines.flatMap(\.damagedSnapshots) {
+            let reason = draft.status.backup.verification?[snapshot.name]?.message ?? ""
+            report.damaged.append(DamagedSnapshot(name: snapshot.name, reason: reason))
+        }
+        let gaps = self.stored(draft).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
+        report.damaged += gaps.map { DamagedSnapshot(name: "archive", reason: $0.message) }
+    }
+
+    /// The catalog without the copies that only the controller's host has.
+    private static func stored(_ draft: Draft) -> BackupCatalog {
+        var observed = draft.input.observed
+        if draft.spec.backup?.store.isInBucket == true {
+            observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
+        }
+        return BackupCatalog(observed, draft.status)
+    }
+
+    // MARK: What goes when
+
+    private static func addSnapshots(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        let snapshots = catalog.usableSnapshots
+        guard let spec = draft.spec.backup else {
+            report.snapshots = snapshots.map(BackupRow.init)
+            return
+        }
+        let retention = spec.retention
+        let verdicts = self.stored(draft).verdicts(of: retention)
+        let runs = draft.snapshotRuns
+        report.nextRun = runs?.next
+        var ends = [Timestamp?](repeating: nil, count: verdicts.count)
+        if let runs {
+            var forecast = RetentionForecast(retention, next: runs.next, following: runs.following)
+            ends = forecast.ends(of: verdicts)
+        }
+        // One that is taken by hand counts as any other.
+        let next = self.next(after: verdicts.map(\.snapshot), of: draft.status.clusterID, at: runs?.next ?? draft.now)
+        var later = draft.input
+        later.observed.snapshots?.snapshots.append(next)
+        let kept = Set(self.stored(Draft(later)).verdicts(of: retention).filter(\.isKept).map(\.snapshot.uri))
+        report.snapshots = zip(verdicts, ends).map { verdict, end in
+            var row = BackupRow(verdict.snapshot)
+            row.keptBy = verdict.reasons.map(\.field)
+            row.isRemovedNext = !kept.contains(row.uri)
+            row.keptUntil = row.isRemovedNext && verdict.isKept ? runs?.next : end
+            // It stays for as long as an older snapshot does.
+            if verdict.reasons == [.recoveryWindow], !row.isRemovedNext { row.keptUntil = nil }
+            return row
+        }
+    }
+
+    /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.
+    private static func addProofs(_ draft: Draft, to report: inout BackupReport) {
+        guard let known = draft.status.backup.verification else { return }
+        for place in report.snapshots.indices {
+            guard let proof = known[report.snapshots[place].name], proof.result.isGood else { continue }
+            report.snapshots[place].verifiedAt = proof.time
+        }
+        guard let damage = known.damage else { return }
+        for place in report.snapshots.indices {
+            report.snapshots[place].isRemovedNext = false
+            report.snapshots[place].keptUntil = nil
+        }
+        report.notes.append(
+            "\(damage.snapshot) is damaged: nothing is removed before a newer snapshot has proven to be good")
+    }
+
+    /// The snapshot that is taken next, as far as retention looks at it.
+    private static func next(
+        after snapshots: [SnapshotManifest], of clusterID: String?, at time: Timestamp
+    ) -> SnapshotManifest {
+        SnapshotManifest(
+            name: "", uri: "", labels: SnapshotLabels(cluster: "", clusterID: clusterID ?? "", member: "", takenAt: time),
+            sizeBytes: 0, sha256: "",
+            contents: SnapshotContents(
+                revision: .max, compactRevision: 0, raftIndex: .max, raftTerm: 0, keys: 0, rows: 0, members: []),
+            previous: "", number: (snapshots.map(\.number).max() ?? 0) + 1)
+    }
+
+    // MARK: What can be restored
+
+    private static func addTimes(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+        let windows = catalog.timelines.flatMap(\.windows)
+        for window in windows {
+            // People type whole seconds.
+            let earliest = Timestamp(seconds: (window.lowerBound - .nanoseconds(1)).seconds + 1)
+            let latest = Timestamp(seconds: window.upperBound.seconds)
+            guard earliest <= latest else { continue }
+            report.stretches.append(
+                RestorableStretch(earliest: earliest, latest: latest, command: self.command(draft.name, to: latest)))
+        }
+        report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
+        let single = catalog.usableSnapshots.map(\.labels.takenAt).filter { time in
+            !report.stretches.contains { $0.earliest - .seconds(2) <= time && time <= $0.latest }
+        }
+        let moments = single.map { RecoveryWindow(earliest: $0, latest: $0) }
+        let stretches = report.stretches.map { RecoveryWindow(earliest: $0.earliest, latest: $0.latest) }
+        let all = (moments + stretches).sorted { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
+        guard var window = all.first else { return }
+        for part in all.dropFirst() {
+            // Moments are named by the second.
+            if part.earliest.seconds > window.latest.seconds {
+                report.gaps.append(RecoveryWindow(earliest: window.latest, latest: part.earliest))
+            }
+            window.latest = max(window.latest, part.latest)
+        }
+        report.window = window
+        guard draft.spec.backup?.store.isInBucket == true else { return }
+        var ends = self.stored(draft).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
+        // While the bucket cannot be listed, what the status said of it last still holds.
+        ends += draft.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
+        guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
+        report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
+        report.unsent = draft.unsentLog
+    }
+
+    // MARK: What else is to be known
+
+    private static func addNotes(_ draft: Draft, to report: inout BackupReport) {
+        guard let backup = draft.spec.backup else {
+            report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
+            return
+        }
+        if draft.spec.paused {
+            report.notes.append("the cluster is paused: no snapshots are taken, and none are removed")
+        } else if backup.suspend {
+            report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
+        } else if backup.schedule == nil {
+            report.notes.append("spec.backup.schedule is missing: snapshots are taken by hand only")
+        }
+        if backup.archive == nil {
+            report.notes.append(
+                "spec.backup.archive is missing: what is written after a snapshot can be restored only once the next is taken")
+        } else if let problem = draft.archiveProblem {
+            report.notes.append(problem.message)
+        }
+    }
+}
+
+extension Draft {
+    /// What of the log has not arrived in the bucket yet.
+    fileprivate var unsentLog: UnsentLog? {
+        guard let archive = self.input.observed.archive, let spool = archive.spool else { return nil }
+        func age(since time: Timestamp?) -> Int64 { max(0, (self.now - (time ?? self.now)).components.seconds) }
+        guard archive.clusterID == spool.clusterID else {
+            return UnsentLog(revisions: nil, seconds: age(since: self.status.backup.recoveryWindow?.latest))
+        }
+        guard spool.position.index > archive.position.index else { return nil }
+        return UnsentLog(
+            revisions: Int64(clamping: spool.position.index - archive.position.index),
+            seconds: age(since: archive.lacksSince ?? archive.completeUntil ?? archive.openedAt))
+    }
+
+    /// When the schedule takes the next snapshot, and the one after a time; nil where it takes none.
+    fileprivate var snapshotRuns: (next: Timestamp, following: (Timestamp) -> Timestamp?)? {
+        guard let backup = self.spec.backup, !backup.suspend, !self.spec.paused,
+            let rules = backup.timeZone.map({ self.input.zones[$0] }) ?? .utc
+        else { return nil }
+        let cron = backup.schedule.flatMap { try? Cron($0) }
+        let following = { (time: Timestamp) in cron.flatMap { $0.next(after: time, in: rules) } }
+        // The first one is due at once.
+        guard let last = self.status.backup.lastScheduledTime, !self.lacksBase else {
+            return cron != nil || self.lacksBase ? (self.now, following) : nil
+        }
+        return following(last).map { (max($0, self.now), following) }
+    }
+}
+
+extension Retention.Reason {
+    /// The field of the spec that has the rule.
+    fileprivate var field: String { self == .last ? "keepLast" : self.rawValue }
+}
+
+extension BackupRow {
+    fileprivate init(_ manifest: SnapshotManifest) {
+        self.init(
+            name: manifest.name, takenAt: manifest.labels.takenAt, revision: manifest.contents.revision,
+            sizeBytes: manifest.sizeBytes, uri: manifest.uri, clusterID: manifest.labels.clusterID)
+    }
+}

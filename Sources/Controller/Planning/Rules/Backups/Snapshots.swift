@@ -1,0 +1,234 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+extension Draft {
+    /// Takes the first snapshot of a cluster that has none to restore from.
+    mutating func takeFirstSnapshot() -> Turn? {
+        self.lacksBase ? self.takeWantedSnapshots() : nil
+    }
+
+    mutating func takeSnapshots() -> Turn? {
+        self.lacksBase ? nil : self.takeWantedSnapshots()
+    }
+
+    /// Takes the snapshots that were asked for, and asks for those that are due.
+    private mutating func takeWantedSnapshots() -> Turn? {
+        if let running = self.jobs[.snapshot]?.action {
+            for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
+                self.block(
+                    "Snapshot \(request.metadata.name)", "\(running.description) is running", until: "it is done",
+                    isTransient: true)
+            }
+            return nil
+        }
+        if let pending = self.openSnapshots.first { return self.takeSnapshot(pending) }
+        guard let backup = self.spec.backup, backup.schedule != nil || self.lacksBase else { return nil }
+        guard !backup.suspend else {
+            self.block("Snapshot", "spec.backup.suspend is true", until: "it is false")
+            return nil
+        }
+        guard let rules = self.zone(backup.timeZone, of: "spec.backup", toDo: "Snapshot") else {
+            self.status.backup.nextScheduledTime = nil
+            return nil
+        }
+        return self.requestDueSnapshot(backup.schedule, rules)
+    }
+
+    /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
+    /// snapshot, whatever the archive holds.
+    var lacksBase: Bool {
+        guard let listing = self.input.observed.snapshots, let id = self.status.clusterID else { return false }
+        if listing.snapshots.contains(where: { $0.labels.clusterID == id }) { return false }
+        return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil
+    }
+
+    var openSnapshots: [EtcdSnapshot] {
+        self.input.requests.snapshots.filter { snapshot in
+            let written = self.snapshotWrites.first { $0.metadata.name == snapshot.metadata.name } ?? snapshot
+            return written.status.phase == .pending || written.status.phase == .inProgress
+        }
+    }
+
+    /// Completes the requests whose snapshot the store lists: such a snapshot is whole.
+    mutating func completeSnapshots() {
+        guard let listing = self.input.observed.snapshots else { return }
+        let running = self.jobs[.snapshot]?.action.id.subjects
+        for var snapshot in self.input.requests.snapshots where [snapshot.metadata.name] != running {
+            guard let manifest = listing.snapshots.first(where: { $0.name == snapshot.metadata.name }) else { continue }
+            snapshot.status.phase = .succeeded
+            snapshot.status.artifact = manifest.artifact
+            snapshot.status.reason = ""
+            snapshot.status.message = ""
+            snapshot.status.completedAt = snapshot.status.completedAt ?? self.now
+            self.write(snapshot)
+            self.status.backup.lastFailure = nil
+            self.event(
+                "SnapshotSucceeded", "\(manifest.name): revision \(manifest.contents.revision), \(manifest.sizeBytes) bytes.")
+        }
+    }
+
+    private mutating func takeSnapshot(_ pending: EtcdSnapshot) -> Turn? {
+        var pending = pending
+        guard let source = self.snapshotSource(), let endpoint = source.endpoint else {
+            self.block(
+                "Snapshot \(pending.metadata.name)", "no healthy member", until: "a member is healthy", isTransient: true)
+            return nil
+        }
+        let trouble = self.input.observed.storeTrouble
+        guard self.input.observed.snapshots != nil, trouble == nil else {
+            let why = self.input.observed.backupFailure ?? trouble?.error.message ?? "the backup store is not known"
+            self.block("Snapshot \(pending.metadata.name)", why, until: "the backup store can be read")
+            // What the store said before this was asked for may have been put right.
+            let isNews = (trouble?.askedAt ?? self.now) >= pending.metadata.creationTimestamp ?? self.now
+            let isRefused = trouble?.error.needsPerson == true && isNews
+            let reason = isRefused ? EtcdSnapshotStatus.refusedByStore : ""
+            if pending.status.message != why || pending.status.reason != reason {
+                pending.status.message = why
+                pending.status.reason = reason
+                self.write(pending)
+            }
+            return nil
+        }
+        let labels = self.snapshotLabels(member: source.name)
+        let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
+        if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
+            pending.status.phase = .failed
+            pending.status.reason = ""
+            pending.status.message = failure.message
+            pending.status.completedAt = self.now
+            self.write(pending)
+            self.status.backup.lastFailure = "\(pending.metadata.name): \(failure.message)"
+            self.status.backup.failedSnapshots &+= 1
+            self.memory.failures[action.retryID] = nil
+            self.event("SnapshotFailed", "\(pending.metadata.name): \(failure.message)", .warning)
+            return self.wait("Snapshot \(pending.metadata.name) failed.")
+        }
+        let failure = self.memory.failures[action.retryID].map { "\($0.message); it is tried again" }
+        let isNews = pending.status.phase != .inProgress || !pending.status.reason.isEmpty
+        if isNews || failure.map({ $0 != pending.status.message }) ?? false {
+            pending.status.phase = .inProgress
+            pending.status.reason = ""
+            pending.status.message = failure ?? "streaming from \(source.name)"
+            self.write(pending)
+        }
+        return self.act(
+            action, why: "Snapshot \(pending.metadata.name) was asked for; reading it from \(source.name) costs least.",
+            yielding: true)
+    }
+
+    func snapshotLabels(member: String) -> SnapshotLabels {
+        SnapshotLabels(
+            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
+            takenAt: self.now)
+    }
+
+    /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
+    /// data directory is gone is asked only where all are such.
+    private func snapshotSource() -> MemberView? {
+        let all = self.view.voters.filter { $0.isHealthy && $0.name != self.jobs.defragmentingMember }
+        let differing = self.differing
+        let right = all.filter { !differing.contains($0) }
+        let serving = right.isEmpty ? all : right
+        let healthy = self.hasCopy ? serving.filter { !$0.isLost } : serving
+        let leader = healthy.first { $0.name == self.view.leader }
+        let head = leader?.response?.raftIndex ?? 0
+        let followers = healthy.filter { $0.name != leader?.name && ($0.response?.raftAppliedIndex ?? 0) + 1_000 >= head }
+        return followers.max { ($0.response?.raftAppliedIndex ?? 0) < ($1.response?.raftAppliedIndex ?? 0) } ?? leader
+    }
+
+    /// Creates the object of a snapshot that is due. The next turn takes it.
+    private mutating func requestDueSnapshot(_ schedule: String?, _ rules: ZoneRules) -> Turn? {
+        guard let due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
+        guard self.view.isQuorate else { return nil }
+        self.status.backup.missedRuns += due.missed
+        self.status.backup.lastScheduledTime = due.time
+        var snapshot = EtcdSnapshot(
+            metadata: ObjectMeta(name: self.scheduledName(due.time)),
+            spec: EtcdSnapshotSpec(clusterRef: self.name))
+        snapshot.metadata.namespace = self.cluster.metadata.namespace
+        snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
+        self.write(snapshot)
+        let missed = due.missed > 0 ? " (\(due.missed) earlier runs were missed)" : ""
+        return self.wait("The snapshot of \(due.time) is due\(missed).", for: .milliseconds(10))
+    }
+
+    /// Always the same for one run, so that a crash does not take it twice. When the clock was set back, a run of the same
+    /// time is another one: its snapshot is there already, and others came after it.
+    private func scheduledName(_ time: Timestamp) -> String {
+        let name = DerivedName.name(self.name, "scheduled-\(time.namePart)")
+        let snapshots = self.input.observed.snapshots?.snapshots ?? []
+        guard let last = snapshots.last, snapshots.dropLast().contains(where: { $0.name == name }) else { return name }
+        return DerivedName.name(self.name, "scheduled-\(time.namePart)-\(UInt64(clamping: last.number))")
+    }
+
+    /// The newest scheduled time up to now without a snapshot, and how many earlier ones were missed. The first snapshot of a
+    /// cluster is due at once, and again each minute until it is there.
+    private mutating func dueRun(
+        _ schedule: String?, _ rules: ZoneRules, after last: Timestamp?
+    ) -> (time: Timestamp, missed: Int64)? {
+        guard let anchor = last, !self.lacksBase || self.now - anchor < .seconds(60) else { return (self.now, 0) }
+        guard let cron = schedule.flatMap({ try? Cron($0) }) else { return nil }
+        var due: Timestamp?
+        var missed: Int64 = -1
+        var next = cron.next(after: anchor, in: rules)
+        while let run = next, run <= self.now {
+            missed += 1
+            // A dense schedule misses too many runs in months to count each.
+            let isCounted = missed < 10_000
+            let last = isCounted ? run : cron.previous(before: self.now + .nanoseconds(1), in: rules) ?? run
+            due = last
+            next = cron.next(after: last, in: rules)
+        }
+        self.status.backup.nextScheduledTime = next
+        return due.map { ($0, missed) }
+    }
+
+    /// The rules of a schedule's time zone. Nil when this machine does not know the zone: then the schedule waits, rather than
+    /// run at wrong times.
+    mutating func zone(_ name: String?, of field: String, toDo action: String) -> ZoneRules? {
+        guard let name else { return .utc }
+        if let rules = self.input.zones[name] { return rules }
+        self.block(
+            action, "\(field).timeZone: this machine does not know the time zone \(name)",
+            until: "the spec names one that it knows, or its zone database (tzdata) has it")
+        return nil
+    }
+
+    /// The time zones of schedules that this machine does not know, with their fields.
+    var unknownZones: [String] {
+        let backup = self.spec.backup.map { ("spec.backup", $0.schedule ?? $0.verification?.schedule, $0.timeZone) }
+        let defragmentation = self.spec.maintenance.defragmentation.map {
+            ("spec.maintenance.defragmentation", $0.schedule, $0.timeZone)
+        }
+        return [backup, defragmentation].compactMap { rule in
+            guard let (field, schedule, zone) = rule, schedule != nil, let zone, self.input.zones[zone] == nil else {
+                return nil
+            }
+            return "\(field).timeZone (\(zone))"
+        }
+    }
+
+    /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
+    mutating func removeSnapshots() -> Turn? {
+        guard let backup = self.spec.backup, self.input.observed.snapshots != nil,
+            // What was listed before may be gone, and what is to be kept instead of it.
+            self.input.observed.storeTrouble == nil
+        else { return nil }
+        let verdicts = self.catalog.verdicts(of: backup.retention)
+        let old = self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot))
+        // Only the archive shows which snapshots a recovery window begins with.
+        if !old.isEmpty, let failure = self.input.observed.archives.failure {
+            self.block(
+                "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be: it is tried again",
+                isTransient: true)
+        }
+        guard self.input.observed.archives.isCurrent else { return nil }
+        guard !old.isEmpty else { return nil }
+        return self.act(
+            .removeSnapshots(old), why: "The retention rule keeps \(verdicts.count - old.count) others.", yielding: true)
+    }
+}

@@ -1,0 +1,119 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+// What a cluster does about a backup store that belongs to another cluster of its name, or to another controller.
+
+extension Draft {
+    /// The reason and message of a condition.
+    typealias StoreNotice = (reason: String, message: String)
+
+    /// Whether snapshots may be taken and removed, as far as the last listing shows.
+    var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil }
+
+    /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
+    /// same name. Clients would take the empty cluster for their data.
+    mutating func waitForBackupStore() -> Turn? {
+        guard let wait = self.emptyStartObstacle else { return nil }
+        self.block("Bootstrap", wait.why, until: wait.until)
+        return self.wait("\(self.name) does not start empty: \(wait.why).", for: Self.steadyInterval)
+    }
+
+    /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
+    var emptyStartNotice: StoreNotice? {
+        guard let wait = self.emptyStartObstacle else { return nil }
+        if let problem = self.ownershipProblem { return problem }
+        guard self.storeProblem != nil else { return nil }
+        return ("BackupStoreUnreadable", "\(self.name) does not start empty: \(wait.why). It starts when \(wait.until).")
+    }
+
+    /// Whether the next step of a new cluster would be to create members without data.
+    private var wouldStartEmpty: Bool {
+        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.restore == nil
+            && self.spec.bootstrap?.adopt == nil && self.view.members.allSatisfy { ($0.process?.data ?? .empty) == .empty }
+    }
+
+    private var emptyStartObstacle: (why: String, until: String)? {
+        guard self.spec.backup != nil, self.wouldStartEmpty else { return nil }
+        let observed = self.input.observed
+        var failure = observed.backupFailure
+        // A bucket that does not exist has no backups.
+        if let error = observed.storeTrouble?.error, error.code == .unavailable, error.isLasting { failure = nil }
+        switch observed.snapshots?.conflict {
+        case .otherCluster(let uid)?:
+            return (
+                "\(self.storePath) has the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
+                "you choose. \(self.choices(insteadOf: uid))"
+            )
+        case .unknown(let reason)?: failure = reason
+        default: break
+        }
+        return failure.map { failure in
+            (
+                "its backup store may have the backups of a lost cluster, and cannot be read: \(failure)",
+                "the store can be read, or spec.backup is removed until then"
+            )
+        }
+    }
+
+    private var storePath: String { Places(self.cluster).backups.path }
+
+    /// The two ways to go on where the store has the backups of the cluster with this uid.
+    private func choices(insteadOf uid: String) -> String {
+        let fromSpec = "set spec.bootstrap.restore.from: \(self.storePath)"
+        let newAuthority = self.spec.tls == nil ? "" : " (add --new-authority if its key file is lost)"
+        let recover =
+            "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority) and run "
+            + "quorate restore \(self.name); or, for a new cluster with its data, \(fromSpec)"
+        return "To restore it, \(self.isInPods ? fromSpec : recover). To start empty and keep its backups, set "
+            + "spec.backup.supersedes: \(uid)"
+    }
+
+    private var namespacedName: String { "\(self.cluster.metadata.namespace)/\(self.name)" }
+
+    /// Why nothing is written to the backup store; nil if the cluster may write there.
+    var ownershipProblem: StoreNotice? {
+        guard let conflict = self.input.observed.snapshots?.conflict else { return nil }
+        if case .otherCluster = conflict, let wait = self.emptyStartObstacle {
+            return ("ExistingBackups", "\(self.name) does not start empty: \(wait.why). It waits until \(wait.until)")
+        }
+        let stopped = "No backups are written to \(self.storePath): \(conflict)."
+        let elsewhere = "Give this cluster a store of its own in spec.backup.store"
+        func supersede(_ uid: String) -> String {
+            "\(stopped) \(elsewhere); or, to take this one over, set spec.backup.supersedes: \(uid)"
+        }
+        switch conflict {
+        case .laterTerm, .superseded:
+            let takeBack =
+                "; or, to take this one back, stop the other controller and restart this one once with --recover --approve "
+                + "--clusters \(self.cluster.metadata.uid)"
+            return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.isInPods ? "." : takeBack)")
+        case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
+        case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
+        case .unknown: return ("StoreOwnerUnknown", stopped)
+        }
+    }
+
+    /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
+    mutating func reportStoreOwnership() {
+        guard self.cluster.metadata.deletionTimestamp == nil, let problem = self.ownershipProblem else { return }
+        if self.cluster.status.conditions.first(where: { $0.type == "BackupReady" })?.reason != problem.reason {
+            self.event(problem.reason, problem.message, .warning)
+        }
+        // The lost cluster's backups are not this cluster's. Restoring one snapshot by name instead would omit the WAL archive.
+        for restore in self.openRestores where restore.spec.source.from == nil && self.emptyStartObstacle != nil {
+            self.write(restore, .failed, problem.message)
+        }
+        let ended = Set(self.snapshotWrites.map(\.metadata.name))
+        for var snapshot in self.input.requests.snapshots where !ended.contains(snapshot.metadata.name) {
+            self.block("Snapshot \(snapshot.metadata.name)", problem.message, until: "the cluster owns its backup store")
+            guard snapshot.status.message != problem.message else { continue }
+            snapshot.status.phase = .pending
+            snapshot.status.reason = EtcdSnapshotStatus.refusedByStore
+            snapshot.status.message = problem.message
+            self.write(snapshot)
+        }
+    }
+}

@@ -1,0 +1,184 @@
+internal import Backups
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+// Background jobs: when they are cancelled, and which actions may run beside them.
+
+extension Draft {
+    /// After this long without progress, `status.blocked` mentions a job.
+    private static let slowJobThreshold: Duration = .seconds(30)
+
+    /// Cancels the jobs that are no longer wanted or have stalled, and shows the progress of the others.
+    mutating func superviseJobs() {
+        for kind in JobKind.allCases {
+            guard let job = self.jobs[kind] else { continue }
+            let action = job.action
+            if !self.isWanted(action) {
+                self.cancelJob(kind)
+            } else if action.canBeAbandoned, job.idleTime >= self.stallTimeout(of: job) {
+                self.cancelJob(kind)
+                let message = "cancelled after \(job.idleTime.components.seconds) s without progress"
+                let error = ActionError(action: action.description, reason: ActionError.stalled, message: message)
+                self.memory.record(error, of: action, at: self.now)
+                self.event("\(action.name)Failed", "\(action.description): \(message)", .warning)
+            } else {
+                self.showProgress(of: job, kind)
+            }
+        }
+    }
+
+    mutating func cancelJob(_ kind: JobKind) {
+        if self.jobs.removeValue(forKey: kind) != nil { self.cancelledJobs.insert(kind) }
+    }
+
+    /// Whether the request or state that a job was started for still exists.
+    private func isWanted(_ action: Action) -> Bool {
+        guard action.canBeAbandoned else { return true }
+        if self.cluster.metadata.deletionTimestamp != nil {
+            return action.id == ActionID(.takeSnapshot, [self.finalSnapshotName])
+                && self.spec.deletionPolicy == .snapshotThenDelete
+        }
+        switch action {
+        case .takeSnapshot(let name, _, _):
+            return self.restoration == nil && self.ownsStore
+                && self.input.requests.snapshots.contains { $0.metadata.name == name }
+        case .proveSnapshot(_, _, let request):
+            return self.spec.backup?.verification != nil && self.status.backup.verification?.underWay == request
+        case .resolveTarget(let question) where question.asker.isEmpty:
+            return self.status.clusterID == nil && self.spec.bootstrap?.restore != nil
+        case .resolveTarget(let question): return self.openRestores.contains { $0.metadata.name == question.asker }
+        default: return self.restoration == nil
+        }
+    }
+
+    /// How long a job may go without progress: two minutes, plus a second for each MiB that it may process in a step that
+    /// reports none, such as checking a finished snapshot or downloading one.
+    private func stallTimeout(of job: Job) -> Duration {
+        func allowance(forBytes bytes: Int64) -> Duration { .seconds(120 + max(0, bytes >> 20)) }
+        switch job.action {
+        case .takeSnapshot: return allowance(forBytes: job.progress?.isComplete == true ? job.progress?.done ?? 0 : 0)
+        // Its thread has the lowest priority.
+        case .proveSnapshot(let manifest, _, _): return allowance(forBytes: manifest.sizeBytes) * 5
+        case .removeSnapshots(let manifests): return .seconds(120 + manifests.count)
+        case .defragment(let member, _): return allowance(forBytes: self.view[member]?.previous?.dbSize ?? 0)
+        case .resolveTarget(let question):
+            let size = question.snapshots.map(\.sizeBytes).max() ?? self.spec.storage.quota
+            return allowance(forBytes: max(size, job.progress?.total ?? 0))
+        default: return allowance(forBytes: 0)
+        }
+    }
+
+    private mutating func showProgress(of job: Job, _ kind: JobKind) {
+        // The other kinds report no progress.
+        guard kind == .snapshot || kind == .restore else { return }
+        if job.idleTime >= Self.slowJobThreshold {
+            let timeout = self.stallTimeout(of: job).components.seconds
+            let until =
+                job.action.canBeAbandoned
+                ? "it continues, or is cancelled after \(timeout) s without progress"
+                : "the backup store and the member's disk respond, or the controller is restarted"
+            self.block(
+                job.action.retryKey, "it has made no progress for over \(Self.slowJobThreshold.components.seconds) s",
+                until: until, isTransient: job.action.canBeAbandoned)
+        }
+        let text = job.status(as: kind).message
+        guard !text.isEmpty else { return }
+        switch job.action {
+        case .takeSnapshot(let name, let labels, _):
+            let message = "\(text), from \(labels.member)"
+            guard var request = self.openSnapshots.first(where: { $0.metadata.name == name }), request.status.message != message
+            else { return }
+            request.status.message = message
+            self.write(request)
+        case .resolveTarget(let question): self.show(text, onRestore: question.asker)
+        default: self.show(text, onRestore: self.restoration?.request)
+        }
+    }
+
+    private mutating func show(_ message: String, onRestore name: String?) {
+        guard let restore = self.openRestores.first(where: { $0.metadata.name == name }), restore.status.message != message
+        else { return }
+        self.write(restore, restore.status.phase, message)
+    }
+
+    // MARK: Conflicts
+
+    /// Cancels the jobs that are in the way of an action, unless one of them must finish first.
+    /// - Returns: The job that the action has to wait for; nil if it may be carried out.
+    mutating func resolveConflicts(of action: Action) -> Job? {
+        let conflicts = JobKind.allCases.compactMap { kind in
+            self.jobs[kind].flatMap { self.conflicts(action, with: $0.action) ? (kind: kind, job: $0) : nil }
+        }
+        if let conflict = conflicts.first(where: { !self.preempts(action, $0.job.action) }) { return conflict.job }
+        for conflict in conflicts { self.cancelJob(conflict.kind) }
+        return nil
+    }
+
+    private func conflicts(_ action: Action, with job: Action) -> Bool {
+        if action.jobKind == job.jobKind { return true }
+        let id = action.id
+        switch job {
+        // Only one member is disrupted at a time.
+        case .defragment:
+            return [.restart, .addLearner, .promote, .removeMember, .moveLeader, .updatePeerURL, .enableDowngrade].contains(
+                id.kind)
+        case .takeSnapshot(_, let labels, _):
+            return [.restart, .removeMember, .defragment].contains(id.kind) && id.subjects.first == labels.member
+        // Nothing that a restore may be reading is deleted.
+        case .resolveTarget: return [.removeSnapshots, .clearRemoved, .discardStagedData].contains(id.kind)
+        case .removeSnapshots: return id.kind == .resolveTarget
+        default: return false
+        }
+    }
+
+    /// Whether an action is more urgent than the job that it conflicts with. A cancelled job is started again later.
+    private func preempts(_ action: Action, _ job: Action) -> Bool {
+        switch (action, job) {
+        case (.takeSnapshot, _): false
+        case (_, .takeSnapshot(_, let labels, _)):
+            !self.view.isQuorate || self.hasSpaceAlarm || self.view[labels.member]?.isHealthy != true
+        // A person may restart a member just because its defragmentation hangs.
+        case (.restart(let start, _, _), .defragment(let member, _)):
+            start.name == member && self.view[member].map { self.isOrderedToRestart($0) && !$0.isHealthy } == true
+        case (.resolveTarget, .removeSnapshots): true
+        // A changed question replaces the earlier one of its restore, and an approved restore goes before a preview.
+        case (.resolveTarget(let new), .resolveTarget(let old)): new.asker == old.asker || new.stagesData && !old.stagesData
+        case (.restore, .resolveTarget(let question)): !question.stagesData
+        default: false
+        }
+    }
+
+    private var hasSpaceAlarm: Bool { self.input.observed.alarms?.contains { $0.alarm == .noSpace } ?? false }
+
+    // MARK: Rules
+
+    mutating func awaitRestoredData() -> Turn? {
+        guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
+        if self.cluster.metadata.deletionTimestamp != nil {
+            self.block("Delete", "the data of a restored member is being written", until: "it is done", isTransient: true)
+        }
+        return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
+    }
+
+    mutating func awaitDefragmentation() -> Turn? {
+        self.memberHoldingUpQuorum.map {
+            self.wait("\($0) is being defragmented, and serves nothing meanwhile.", for: Self.jobInterval)
+        }
+    }
+
+    /// The member that is being defragmented, if the cluster lacks only that member to serve.
+    var memberHoldingUpQuorum: String? {
+        guard !self.view.isServing, let name = self.jobs.defragmentingMember else { return nil }
+        let voters = self.view.voters
+        let available = voters.count { $0.response != nil || $0.name == name && $0.isRunning }
+        return available >= ClusterView.quorum(of: voters.count) ? name : nil
+    }
+}
+
+extension [JobKind: Job] {
+    /// The member that is being defragmented.
+    var defragmentingMember: String? { self[.defragmentation]?.action.id.subjects.first }
+}

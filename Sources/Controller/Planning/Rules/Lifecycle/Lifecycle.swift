@@ -1,0 +1,121 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension Draft {
+    // MARK: Deletion
+
+    /// Stops the members of a cluster whose object was deleted. Data stays unless the policy says otherwise.
+    mutating func delete() -> Turn? {
+        guard self.cluster.metadata.deletionTimestamp != nil else { return nil }
+        self.status.phase = .deleting
+        if self.operation?.type != .delete {
+            self.begin(.delete, step: .stop, intent: "Delete the cluster; its data: \(self.spec.deletionPolicy.rawValue).")
+        }
+        if let failure = self.input.observed.runtimeFailure {
+            // Each of these is stored before the first member is made.
+            if self.status.token == nil, self.status.clusterID == nil, self.status.adoption == nil, self.status.members.isEmpty
+            {
+                self.operation?.step = .forget
+                return self.act(.forget, why: "The cluster never had a member.")
+            }
+            self.block("Delete", failure, until: self.isInPods ? Self.sightOfPods : "the machine's processes can be seen")
+            return self.wait(failure, for: .seconds(1))
+        }
+        // Kubernetes first takes the owner off the pods, and then removes its finalizer.
+        if self.isInPods, self.cluster.metadata.finalizers.contains("orphan") {
+            return self.wait("Waiting for Kubernetes to orphan the pods.")
+        }
+        if self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
+            self.operation?.step = .forget
+            return self.act(.forget, why: "The cluster was deleted with --cascade=orphan: its members keep running.")
+        }
+        let unsaved = self.whyFinalSnapshotIsSkipped
+        if self.spec.deletionPolicy == .snapshotThenDelete, self.lacksFinalSnapshot, unsaved == nil {
+            return self.takeFinalSnapshot()
+        }
+        if let turn = self.leaveAdopted() { return turn }
+        let kept = self.halfTakenOver
+        let running = self.view.members.filter { $0.isRunning && !kept.contains($0.name) }.map(\.name)
+        if !running.isEmpty {
+            self.operation?.step = .stop
+            return self.act(.stop(members: running, grace: .seconds(10)), why: "The cluster was deleted.")
+        }
+        if let unsaved {
+            self.event(
+                "ClaimsKept", "There is no durable last snapshot, so the members' claims are not deleted: \(unsaved).", .warning
+            )
+        } else if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
+            self.operation?.step = .deleteData
+            return self.act(.deleteData, why: "deletionPolicy is \(self.spec.deletionPolicy.rawValue).")
+        }
+        self.operation?.step = .forget
+        let why =
+            kept.isEmpty
+            ? "Nothing of the cluster runs any more."
+            : "The cluster was deleted before all of it was taken over: \(kept.joined(separator: ", ")) run on."
+        return self.act(.forget, why: why)
+    }
+
+    var finalSnapshotName: String {
+        DerivedName.name(self.name, "final-\((self.cluster.metadata.deletionTimestamp ?? self.now).namePart)")
+    }
+
+    private var lacksFinalSnapshot: Bool {
+        guard self.view.members.contains(where: { $0.process != nil }) else { return false }
+        return !(self.input.observed.snapshots?.snapshots.contains { $0.name == self.finalSnapshotName } ?? false)
+    }
+
+    /// How long a deleted cluster in pods waits for quorum.
+    private static let finalSnapshotTimeout: Duration = .seconds(300)
+
+    /// Why `SnapshotThenDelete` keeps the claims instead. A deletion in Kubernetes must end: it holds up its whole namespace.
+    private var whyFinalSnapshotIsSkipped: String? {
+        guard self.isInPods, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
+        if let problem = self.ephemeralStore { return problem }
+        guard self.lacksFinalSnapshot, !self.view.isQuorate else { return nil }
+        if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
+        let isOver = self.operation.map { self.now - $0.startedAt > Self.finalSnapshotTimeout } ?? false
+        return isOver ? "the cluster had no quorum for five minutes" : nil
+    }
+
+    private mutating func takeFinalSnapshot() -> Turn? {
+        self.operation?.step = .snapshot
+        guard self.view.isQuorate else {
+            self.block(
+                "Delete", "\(self.userRefusal ?? "no quorum"), so no last snapshot can be taken",
+                until: "quorum is back, or deletionPolicy is Retain or Delete")
+            return self.startMembers() ?? self.wait("Waiting for quorum to take the last snapshot.", for: .seconds(1))
+        }
+        guard let leader = self.view.leader, let endpoint = self.view[leader]?.endpoint else { return self.wait("No leader.") }
+        return self.act(
+            .takeSnapshot(name: self.finalSnapshotName, labels: self.snapshotLabels(member: leader), endpoint: endpoint),
+            why: "deletionPolicy is SnapshotThenDelete.")
+    }
+
+    // MARK: When nothing is done
+
+    mutating func pause() -> Turn? {
+        guard self.spec.paused else {
+            if self.status.phase == .paused { self.status.phase = .running }
+            return nil
+        }
+        self.status.phase = .paused
+        self.acceptMemberList()
+        self.block("Everything", "spec.paused is true", until: "quorate resume \(self.name)")
+        return self.wait("The cluster is paused.", for: Self.steadyInterval)
+    }
+
+    private static let sightOfPods = "Kubernetes lists the pods and claims"
+
+    /// Waits while the machine cannot be read: an empty answer proves nothing.
+    mutating func waitForSight() -> Turn? {
+        guard let failure = self.input.observed.runtimeFailure else { return nil }
+        self.block(
+            "Everything", failure,
+            until: self.isInPods ? Self.sightOfPods : "the machine's processes and directories can be read")
+        return self.wait(failure, for: .seconds(1))
+    }
+}

@@ -1,0 +1,210 @@
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension Draft {
+    // MARK: Compaction
+
+    mutating func compact() -> Turn? {
+        if let done = self.memory.compaction {
+            self.status.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
+            self.status.maintenance.lastCompactionTime = done.time
+        }
+        guard self.view.isQuorate, let rule = self.spec.maintenance.compaction else { return nil }
+        switch rule {
+        case .periodic(let retention): return self.compactPeriodically(keeping: retention)
+        case .revision(let retention): return self.compactByRevision(keeping: retention)
+        }
+    }
+
+    /// As etcd's own periodic compactor: once per retention (at most an hour), to the revision of that long ago.
+    private mutating func compactPeriodically(keeping retention: Duration) -> Turn? {
+        let spacing = max(retention / 20, .seconds(1))
+        if (self.memory.samples.last.map { self.now - $0.time >= spacing }) ?? true {
+            self.memory.samples.append(.init(time: self.now, revision: self.view.revision))
+        }
+        let horizon = self.now - retention
+        guard let old = self.memory.samples.last(where: { $0.time <= horizon }) else { return nil }
+        self.memory.samples.removeAll { $0.time < old.time }
+        if let last = self.status.maintenance.lastCompactionTime, self.now - last < min(retention, .seconds(3600)) {
+            return nil
+        }
+        guard old.revision > self.status.maintenance.lastCompactedRevision else { return nil }
+        return self.act(
+            .compact(revision: old.revision, via: self.view.endpoints), why: "History older than the retention is compacted.",
+            yielding: true)
+    }
+
+    /// In steps of a tenth of the retention, so that a busy cluster is not compacted in every turn.
+    private mutating func compactByRevision(keeping retention: Int64) -> Turn? {
+        let target = self.view.revision - retention
+        let behind = target - self.status.maintenance.lastCompactedRevision
+        guard target > 1, behind >= max(1, retention / 10) else { return nil }
+        if let last = self.status.maintenance.lastCompactionTime, self.now - last < .seconds(10) { return nil }
+        return self.act(
+            .compact(revision: target, via: self.view.endpoints), why: "\(behind) revisions more than the retention are kept.",
+            yielding: true)
+    }
+
+    // MARK: Defragmentation
+
+    /// One member at a time, the leader last, and only while every member is healthy.
+    mutating func defragment() -> Turn? {
+        self.mergeDefragmented()
+        guard let rule = self.spec.maintenance.defragmentation else { return nil }
+        self.openDefragmentationCycle(rule)
+        guard let cycle = self.status.maintenance.defragmentationCycle else { return nil }
+        let waiting = self.followersFirst.filter { member in
+            (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
+                && Self.isFragmented(member, rule)
+        }
+        guard let next = waiting.first, let endpoint = next.endpoint, self.jobs[.defragmentation] == nil else { return nil }
+        guard self.operation == nil, self.view.isQuorate, self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) else {
+            self.block(
+                "Defragment \(next.name)", "not every member is healthy", until: "every member is healthy", isTransient: true)
+            if self.input.cluster.status.blocked.allSatisfy({ $0.action != "Defragment \(next.name)" }) {
+                self.event("DefragmentationDeferred", "\(next.name): not every member is healthy.")
+            }
+            return nil
+        }
+        guard self.areCompactedRowsGone() else { return nil }
+        return self.defragment(
+            next, endpoint,
+            why: "\(next.name) would free \((next.response?.dbSize ?? 0) - (next.response?.dbSizeInUse ?? 0)) bytes.",
+            yielding: true)
+    }
+
+    /// Defragments a member. A leader first hands over, since a member does nothing else while it rewrites its database.
+    private mutating func defragment(_ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false) -> Turn? {
+        if member.name == self.view.leader, let heir = self.followersFirst.first(where: { $0.name != member.name }),
+            let id = heir.entry?.id
+        {
+            return self.act(
+                .moveLeader(to: heir.name, id: id, leader: endpoint), why: "\(member.name) leads and is to be defragmented.",
+                yielding: yielding)
+        }
+        return self.act(.defragment(member: member.name, endpoint: endpoint), why: why, yielding: yielding)
+    }
+
+    /// Whether no database shrinks any more after the last compaction. Members remove its rows some time after they have
+    /// answered, and a defragmentation wins back only what is free by then.
+    private mutating func areCompactedRowsGone() -> Bool {
+        guard let revision = self.memory.compaction?.revision else { return true }
+        var known = self.memory.shrinkage ?? .init(revision: revision, since: self.now)
+        if known.revision != revision { known = .init(revision: revision, since: self.now) }
+        for member in self.view.listed {
+            guard let size = member.response?.dbSizeInUse else { continue }
+            if let before = known.sizes[member.name] {
+                // A few pages come and go with every write.
+                guard before - size > max(before / 1000, 1 << 16) else { continue }
+                known.since = self.now
+            }
+            known.sizes[member.name] = size
+        }
+        self.memory.shrinkage = known
+        return self.now - known.since >= .seconds(3)
+    }
+
+    private mutating func mergeDefragmented() {
+        for name in self.memory.defragmented.keys.sorted() {
+            let time = self.memory.defragmented[name] ?? self.now
+            if self.status.maintenance.lastDefragmentation[name] ?? Timestamp(seconds: 0) < time {
+                self.status.maintenance.lastDefragmentation[name] = time
+            }
+        }
+        self.memory.defragmented = [:]
+    }
+
+    private mutating func openDefragmentationCycle(_ rule: DefragmentationSpec) {
+        let last = self.status.maintenance.defragmentationCycle
+        if let schedule = rule.schedule {
+            guard let cron = try? Cron(schedule),
+                let rules = self.zone(rule.timeZone, of: "spec.maintenance.defragmentation", toDo: "Defragment")
+            else { return }
+            let anchor = last ?? self.cluster.metadata.creationTimestamp ?? self.now
+            // A cluster that was created while the clock was ahead has no time to count from.
+            if anchor > self.now || cron.next(after: anchor, in: rules).map({ $0 <= self.now }) ?? false {
+                self.status.maintenance.defragmentationCycle = self.now
+            }
+        } else if last.map({ self.now - $0 >= .seconds(600) }) ?? true,
+            self.view.members.contains(where: { $0.entry != nil && Self.isFragmented($0, rule) })
+        {
+            self.status.maintenance.defragmentationCycle = self.now
+        }
+    }
+
+    private static func isFragmented(_ member: MemberView, _ rule: DefragmentationSpec) -> Bool {
+        guard let response = member.response, response.dbSize > 0 else { return false }
+        let free = response.dbSize - response.dbSizeInUse
+        return free >= rule.minReclaim && Double(free) * 100 >= Double(response.dbSize) * Double(rule.minFragmentation)
+    }
+
+    private var followersFirst: [MemberView] {
+        let healthy = self.view.voters.filter(\.isHealthy)
+        return healthy.filter { $0.name != self.view.leader } + healthy.filter { $0.name == self.view.leader }
+    }
+
+    // MARK: No space
+
+    /// The NOSPACE alarm: compact what may be compacted, defragment every member, disarm once there is room again.
+    mutating func handleSpaceAlarm() -> Turn? {
+        guard let alarms = self.input.observed.alarms else { return nil }
+        let raised = alarms.filter { $0.alarm == .noSpace }.map(\.memberID)
+        guard !raised.isEmpty else {
+            if self.operation?.type == .defragment {
+                self.event("AlarmDisarmed", "NOSPACE is over.")
+                return self.endOperation("The space alarm is over.")
+            }
+            return nil
+        }
+        guard self.view.isQuorate else { return nil }
+        if self.operation == nil {
+            self.event("AlarmRaised", "NOSPACE: a member's database reached its quota.", .warning)
+            self.begin(.freeSpace, step: .compact, intent: "Free space: compact, defragment, disarm.")
+        }
+        guard self.operation?.type == .defragment, let cycle = self.operation?.startedAt else { return nil }
+        if let member = self.jobs.defragmentingMember {
+            return self.wait("\(member) is being defragmented.", for: Self.jobInterval)
+        }
+        if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
+            return self.act(
+                .compact(revision: self.view.revision, via: self.view.endpoints), why: "Old revisions are the first to go.")
+        }
+        if self.operation?.step == .compact, !self.areCompactedRowsGone() {
+            return self.wait("Waiting for the members to remove the compacted rows.", for: .milliseconds(500))
+        }
+        self.mergeDefragmented()
+        self.operation?.step = .defragment
+        for member in self.followersFirst
+        where (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle {
+            guard let endpoint = member.endpoint else { continue }
+            return self.defragment(member, endpoint, why: "\(member.name) returns its free pages to the disk.")
+        }
+        return self.disarm(raised, since: cycle)
+    }
+
+    private mutating func disarm(_ raised: [UInt64], since cycle: Timestamp) -> Turn? {
+        // A member raises the alarm by the quota that it runs with, which is the spec's only after a restart.
+        func isFull(_ member: MemberView, at quota: Int64) -> Bool {
+            Double(member.response?.dbSize ?? 0) >= 0.9 * Double(quota)
+        }
+        let full = self.view.listed.filter { isFull($0, at: $0.process?.tuning?.quota ?? self.quota) }
+        guard full.isEmpty else {
+            let reason = "\(full.map(\.name).joined(separator: ", ")) still above 90 % of the quota"
+            if full.contains(where: { isFull($0, at: self.quota) }) {
+                self.block("Disarm NOSPACE", reason, until: "keys are deleted, or spec.storage.quota is raised", since: cycle)
+            } else {
+                self.block(
+                    "Disarm NOSPACE", reason, until: "the members have been restarted with the new quota", isTransient: true)
+            }
+            if self.now - cycle >= .seconds(600) { self.operation = nil }
+            return nil
+        }
+        self.operation?.step = .disarm
+        return self.act(
+            .disarmNoSpace(members: raised, via: self.view.endpoints), why: "Every member is below 90 % of its quota.",
+            yielding: true)
+    }
+}

@@ -1,0 +1,83 @@
+internal import ClusterState
+internal import Resources
+internal import Runtimes
+
+// On which machine a member stands, for clusters whose spec has runtime.hosts: one on each, spread over zones.
+
+extension Draft {
+    /// Gives members places, each on a machine of its own; waits where too few are free.
+    mutating func provision(_ members: [String], why: String) -> Turn? {
+        var hosts: [String: String] = [:]
+        if self.spec.runtime.hosts != nil {
+            for member in members {
+                guard let host = self.freeHost(besides: Array(hosts.values)) else {
+                    let reason = "every member needs a machine of its own, and none is free for \(member)"
+                    self.block("Provision \(member)", reason, until: self.hostRemedy)
+                    return self.wait("\(member) waits for a machine.", for: .seconds(1))
+                }
+                hosts[member] = host
+            }
+        }
+        // A pod may wait for a node for days. Snapshots are taken all the same.
+        return self.act(
+            .provision(members: members, hosts: hosts, security: self.wantedSecurity(of: members[0])), why: why,
+            yielding: self.isInPods && self.view.isQuorate)
+    }
+
+    /// The best machine for one more member: where the fewest of this cluster's are in its zone, then the fewest of other
+    /// clusters' are on it, then by name. Nil where none is free.
+    /// - Parameter others: Machines that were chosen just now.
+    func freeHost(besides others: [String]) -> String? {
+        guard let wanted = self.spec.runtime.hosts else { return nil }
+        let taken = Set(self.view.members.compactMap { $0.process?.place.host } + others)
+        func zone(_ host: Host) -> String { host.labels[wanted.spreadBy] ?? "" }
+        let zones = self.input.observed.hosts.filter { taken.contains($0.name) }.map(zone)
+        let free = self.input.observed.hosts.filter { host in
+            host.isReady && host.isSchedulable && !taken.contains(host.name)
+                && (wanted.names.isEmpty || wanted.names.contains(host.name))
+        }
+        let former = self.formerHosts
+        return free.min { left, right in
+            if former.contains(left.name) != former.contains(right.name) { return former.contains(left.name) }
+            let (own, other) = (zones.count { $0 == zone(left) }, zones.count { $0 == zone(right) })
+            return (own, left.others, left.name) < (other, right.others, right.name)
+        }?.name
+    }
+
+    /// The hosts where members of a cluster that was adopted in place ran before the last restore. Clients know their
+    /// addresses.
+    private var formerHosts: Set<String> {
+        guard self.spec.bootstrap?.adopt?.inPlace == true, let label = self.cluster.restoreLabel else { return [] }
+        let paths = (self.input.observed.removed?.data ?? []).filter { $0.label == label }.map(\.path)
+        return Set(self.input.observed.hosts.map(\.name).filter { host in paths.contains { $0.hasPrefix("\(host):") } })
+    }
+
+    var hostRemedy: String {
+        "another machine joins (quorate host token), comes back, or takes members again (quorate uncordon)"
+    }
+
+    /// Whether a member's machine is to have none.
+    func isDrained(_ member: MemberView) -> Bool {
+        self.input.observed.hosts.contains { $0.isDraining && $0.name == member.process?.place.host }
+    }
+
+    /// Voters that others are to replace while they serve: those whose data differs, then those on machines that are being
+    /// drained, the leader last.
+    var leaving: [MemberView] {
+        let differing = self.differing
+        return differing + self.displaced.filter { !differing.contains($0) }
+    }
+
+    /// Those of them for which another one may join now.
+    var moving: [MemberView] {
+        let displaced = self.displaced
+        return self.leaving.filter { self.isCondemned($0) || displaced.contains($0) }
+    }
+
+    private var displaced: [MemberView] {
+        // A pod goes to another node by itself, with its claim. Only a member that is alone needs another one first.
+        if self.isInPods, self.spec.replicas > 1 { return [] }
+        let members = self.view.voters.filter { !$0.isUnseen && self.isDrained($0) }
+        return members.filter { $0.name != self.view.leader } + members.filter { $0.name == self.view.leader }
+    }
+}

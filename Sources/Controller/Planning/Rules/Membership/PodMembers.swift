@@ -1,0 +1,63 @@
+internal import ClusterState
+internal import Domain
+internal import EtcdWire
+internal import Resources
+internal import Runtimes
+
+// What is different for members in pods: the scheduler finds them nodes, and each name is used once.
+
+extension Draft {
+    var isInPods: Bool { Places(self.cluster).cluster.runtime == .pods }
+
+    /// Whether a member could go nowhere.
+    var hasNoFreeHost: Bool { self.spec.runtime.hosts != nil && self.freeHost(besides: []) == nil }
+
+    /// Gives new members names, and notes in the status which were given: it is stored before anything is made.
+    ///
+    /// On pods a name that was ever used is not used again. A pod may hang on a lost node for days, and a claim may have data
+    /// of a former member.
+    mutating func takeNames(_ count: Int) -> [String] {
+        let first = self.lastNumber + 1
+        self.status.lastMemberNumber = first + count - 1
+        return (first..<first + count).map { "\(self.name)-\($0)" }
+    }
+
+    private var lastNumber: Int {
+        var names = self.view.members.map(\.name) + self.view.abandoned + self.status.members.map(\.name)
+        names += self.view.members.compactMap { $0.entry?.name }
+        names += self.input.observed.takenNames
+        names += self.input.observed.removed?.data.map(\.member) ?? []
+        let numbers = names.filter { $0.hasPrefix("\(self.name)-") }.compactMap { Int($0.dropFirst(self.name.count + 1)) }
+        return max(self.status.lastMemberNumber, numbers.max() ?? 0, 0)
+    }
+
+    /// Whether something else has the name that a new member was to get.
+    func isTaken(_ name: String) -> Bool {
+        self.isInPods && self.view[name] == nil && self.input.observed.takenNames.contains(name)
+    }
+
+    /// Whether a member's pod was asked for, and has not been up yet.
+    func awaitsPod(_ name: String) -> Bool {
+        self.view[name]?.process.map { self.awaitsPod($0) } ?? false
+    }
+
+    func awaitsPod(_ process: MemberProcess) -> Bool {
+        self.isInPods && process.isUnseen && process.pid == nil && process.data == .empty
+    }
+
+    /// Whether a voter is away that has its data, and counts again when it comes back.
+    ///
+    /// Only the scheduler knows whether a node is free for another. So the pod of the new one comes first, and the old one
+    /// stays a member until that is up.
+    func mayReturn(_ name: String?) -> Bool {
+        guard self.isInPods, let member = name.flatMap({ self.view[$0] }) else { return false }
+        return member.entry != nil && !member.isLearner && !member.isHealthy && !member.isLost
+    }
+
+    /// A new member whose pod is up, and that has not joined yet.
+    var spare: String? {
+        self.view.members.first {
+            $0.entry == nil && !$0.isRunning && !$0.isUnseen && !$0.isFormer && $0.process?.data == .empty
+        }?.name
+    }
+}

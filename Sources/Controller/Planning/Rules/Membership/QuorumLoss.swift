@@ -1,0 +1,147 @@
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension Draft {
+    /// Says whether lost quorum can come back, and does what the spec's mode allows. Members whose data is there were started
+    /// by an earlier rule.
+    mutating func handleQuorumLoss() -> Turn? {
+        guard !self.view.isQuorate else { return nil }
+        let since = self.lostSince
+        let survivors = self.survivors
+        let certain = survivors.count + self.unknown < ClusterView.quorum(of: max(1, self.view.voters.count))
+        let duration = self.memory.absences.quorum ?? .zero
+        let overdue = duration >= self.spec.recovery.quorumLossWaitFor
+        guard certain || overdue else {
+            return self.wait("No quorum for \(Int(duration.inSeconds)) s: waiting for members to come back.")
+        }
+        if self.status.phase != .quorumLost {
+            self.event("QuorumLost", self.lossMessage(survivors, certain: certain), .warning)
+        }
+        self.status.phase = .quorumLost
+        // A process that hangs is started again in every mode, like one that ended: no data is touched.
+        if self.spec.recovery.quorumLossMode != .automatic, overdue, self.isLeaderMissed,
+            let turn = self.restartSilent(survivors)
+        {
+            return turn
+        }
+        switch self.spec.recovery.quorumLossMode {
+        case .manual:
+            self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "a person restores the cluster")
+        case .approve:
+            let plan = self.openRestores.last(where: \.isPlan)?.approvalCommand
+            self.block(
+                "Restore", "a restore needs approval",
+                until: plan ?? "quorate restore \(self.name) shows what it would do, and the command that approves it",
+                since: since)
+            if self.input.cluster.status.phase != .quorumLost {
+                self.event(
+                    "RecoveryPlanned", "Quorum is lost; quorate restore \(self.name) shows what can be restored.", .warning)
+            }
+        case .automatic:
+            guard overdue else { break }
+            if let turn = self.leaveRestoreToPerson() { return turn }
+            if self.isLossProven(survivors) { return self.requestAutomaticRestore() }
+            if let turn = self.restartSilent(survivors) { return turn }
+            self.block(
+                "Restore", "a majority still has its data: those members may just be slow",
+                until: "they stay silent for as long again after a restart, or a person restores the cluster", since: since)
+        }
+        return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
+    }
+
+    /// Voters whose data is there.
+    private var survivors: [MemberView] {
+        self.view.voters.filter { $0.process?.data == .present }
+    }
+
+    /// How many members are out of sight whose data was never seen: it may be there.
+    private var unknown: Int { self.view.members.count { $0.isUnseen && !$0.isLearner && $0.process?.data == .empty } }
+
+    /// Whether quorum is missing for so short a time that nothing follows: a call took too long, or a leader is being elected.
+    /// Not so where too few voters are left that may still run.
+    var isLossPassing: Bool {
+        guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
+            return false
+        }
+        let left = self.view.voters.count { $0.isRunning || $0.isUnseen || $0.isAdopted }
+        return missing < Absences.patience && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
+    }
+
+    /// Whether too few members are left that have their data and did not stay silent after a restart.
+    private func isLossProven(_ survivors: [MemberView]) -> Bool {
+        let left = survivors.filter { self.longSilence(of: $0)?.isAfterStart != true }
+        return left.count < ClusterView.quorum(of: max(1, self.view.voters.count))
+    }
+
+    /// The silence of a member, once it has lasted as long as the spec waits for quorum.
+    private func longSilence(of member: MemberView) -> Absences.Silence? {
+        self.memory.absences.silent[member.name].flatMap { $0.duration >= self.spec.recovery.quorumLossWaitFor ? $0 : nil }
+    }
+
+    /// Whether a member says that there is no leader. While all are silent, it may be the controller that hears nothing.
+    private var isLeaderMissed: Bool { self.view.voters.contains { $0.response?.leader == 0 } }
+
+    /// Restarts members that run and have not answered for long: one a turn, and each once.
+    private mutating func restartSilent(_ survivors: [MemberView]) -> Turn? {
+        guard self.versionRefusal == nil else { return nil }
+        for member in survivors
+        where member.isRunning && !member.isUnseen && self.longSilence(of: member)?.isAfterStart == false {
+            let start = self.memberStart(member.name, self.joinOptions(for: member))
+            let action = Action.restart(member: start, changes: "as it is silent", grace: .seconds(5))
+            let why = "There is no quorum, and \(member.name) does not answer."
+            if let turn = self.act(action, why: why, yielding: true) { return turn }
+        }
+        return nil
+    }
+
+    var lostSince: Timestamp {
+        let condition = self.input.cluster.status.conditions.first { $0.type == "Quorate" }
+        if let condition, condition.status == .false { return condition.lastTransitionTime }
+        return self.now
+    }
+
+    private func lossMessage(_ survivors: [MemberView], certain: Bool) -> String {
+        let voters = self.view.voters.count
+        let there =
+            survivors.isEmpty ? "no member's data is" : "the data of \(survivors.map(\.name).joined(separator: ", ")) is"
+        let verdict = certain ? "Quorum cannot come back by itself" : "Quorum did not come back"
+        return "\(verdict): of \(voters) voters, \(there) there. \(self.lossHint(survivors))quorate restore \(self.name) shows "
+            + "what can be restored."
+    }
+
+    /// What brings members back whose data is there, if anything does.
+    private func lossHint(_ survivors: [MemberView]) -> String {
+        let running = survivors.filter { $0.isRunning && !$0.isUnseen }
+        let silent = running.filter { $0.response == nil && $0.refusal == nil }.map(\.name)
+        if self.isLeaderMissed, running.count == self.view.voters.count, silent.isEmpty {
+            return "All of them run, and do not hear each other: look at the network between their peer URLs. "
+        }
+        guard self.isLeaderMissed, !silent.isEmpty else { return "" }
+        return
+            "\(silent.joined(separator: ", ")) \(silent.count == 1 ? "runs and answers" : "run and answer") nothing: look at "
+            + "\(silent.count == 1 ? "its" : "their") disk and logs. "
+    }
+
+    /// One for each loss of quorum.
+    private var automaticName: String { EtcdRestore.automaticName(for: self.name, since: self.lostSince) }
+
+    private mutating func requestAutomaticRestore() -> Turn? {
+        if let open = self.openRestores.first(where: { $0.spec.approved && !self.hasBegun($0) }) {
+            if !open.status.message.isEmpty {
+                self.block("Restore", open.status.message, until: "it can be done: it is tried again", isTransient: true)
+            }
+            // It begins only here, where the loss was proven just now: since it was asked for, members may have come back.
+            if open.isAutomatic, let turn = self.attend(to: open) { return turn }
+        } else {
+            var restore = EtcdRestore(
+                metadata: ObjectMeta(name: self.automaticName), spec: EtcdRestoreSpec(clusterRef: self.name))
+            restore.metadata.namespace = self.cluster.metadata.namespace
+            restore.spec.approved = true
+            self.write(restore)
+        }
+        return self.wait("An automatic restore begins.")
+    }
+}

@@ -1,0 +1,44 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+/// What was moved aside, and when it is deleted.
+extension Draft {
+    /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
+    mutating func clearRemoved() -> Turn? {
+        if let turn = self.discardStagedData() { return turn }
+        guard let age = self.spec.recovery.keepRemoved, let removed = self.input.observed.removed, self.operation == nil,
+            self.view.isQuorate
+        else { return nil }
+        // Which set is the newest is not known for sure while a machine is silent, unless the status names it.
+        guard self.status.lastRestore != nil || removed.silent.isEmpty else { return nil }
+        let kept = Set(self.lastMovedAside.map(\.path))
+        let sources = self.openRestores.compactMap(\.spec.source.from)
+        let old = removed.data.filter { data in
+            data.movedAt + age <= self.now && !kept.contains(data.path) && !sources.contains { $0.contains(data.path) }
+        }
+        guard !old.isEmpty else { return nil }
+        return self.act(
+            .clearRemoved(old), why: "It was moved aside more than \(age.textInDays) ago (spec.recovery.keepRemoved).",
+            yielding: true)
+    }
+}
+
+extension Conditions {
+    /// From so many bytes on, what was moved aside is worth a word.
+    private static let much: Int64 = 1 << 30
+
+    /// There only while what was moved aside takes more than the members' data, and much.
+    func removedData() -> Condition? {
+        guard let removed = self.draft.input.observed.removed, removed.bytes > max(Self.much, removed.liveBytes) else {
+            return nil
+        }
+        let age = self.draft.spec.recovery.keepRemoved
+        let rule = age.map { "spec.recovery.keepRemoved deletes it after \($0.textInDays)" }
+        return self.make(
+            "RemovedDataKept", .true, "TakesMuch",
+            "What was moved aside takes \(removed.bytes >> 20) MiB in removed/, and the members' data "
+                + "\(removed.liveBytes >> 20) MiB. \(rule ?? "spec.recovery.keepRemoved: 7d would delete what is older").")
+    }
+}

@@ -1,0 +1,377 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension Draft {
+    // MARK: Beginning
+
+    /// Begins the oldest restore that was approved. The others get a report of what they would do.
+    ///
+    /// This goes on while a restore is under way: one that is approved then replaces it, at whatever step it is.
+    mutating func beginRestore() -> Turn? {
+        let open = self.openRestores
+        let askers = Set(open.map(\.metadata.name))
+        self.memory.attended.formIntersection(askers)
+        self.memory.restoresAfterQuorumLoss.formIntersection(askers)
+        self.memory.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
+        for restore in open where !self.hasBegun(restore) && !restore.isAutomatic {
+            if self.repeats(restore) {
+                self.followRepeated(restore)
+            } else if restore.isPlan, restore.status.basis != nil {
+                // A person was shown what it would do. It stays as it was shown, and nothing waits for it.
+                continue
+            } else if let turn = self.attend(to: restore) {
+                return turn
+            }
+        }
+        return nil
+    }
+
+    /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
+    mutating func attend(to restore: EtcdRestore) -> Turn? {
+        if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
+        if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
+        // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
+        if self.view.isQuorate, self.memory.restoresAfterQuorumLoss.contains(restore.metadata.name) {
+            return self.outdate(restore, "\(self.name) has quorum again since it was requested, and would be stopped")
+        }
+        if self.awaitsArchive(restore) {
+            return restore.spec.approved ? self.wait("Waiting for the archive to catch up with the cluster.") : nil
+        }
+        switch self.choice(for: restore.spec.source, of: restore) {
+        case .known(let choice):
+            self.memory.attended.remove(restore.metadata.name)
+            guard restore.spec.approved else {
+                self.preview(restore, choice)
+                return nil
+            }
+            if let difference = self.difference(since: restore, to: choice) { return self.outdate(restore, difference) }
+            return self.begin(restore, with: choice)
+        case .ask(let action, let why):
+            self.memory.attended.insert(restore.metadata.name)
+            return self.build(restore, with: action, why: why)
+        case .missing(let message) where restore.isAutomatic || self.awaitsStore:
+            // No person would ask again: a store that is unmounted or away for a moment must not end it.
+            if restore.status.message != message { self.write(restore, .pending, message) }
+        case .missing(let message): self.write(restore, .failed, message)
+        }
+        return nil
+    }
+
+    /// Starts the job that builds the data of a restore, or waits for it.
+    ///
+    /// A preview holds nothing up. While the data of an approved restore is built, members that exit are started again, and
+    /// nothing else is changed: the data would no longer be that of the cluster it replaces.
+    private mutating func build(_ restore: EtcdRestore, with action: Action, why: String) -> Turn? {
+        // A preview would read the old members' data while a restore moves it aside, which normally takes seconds.
+        if !restore.spec.approved, self.restoration != nil, self.holdsOldMembers, let since = self.operation?.startedAt,
+            self.now - since < .seconds(30)
+        {
+            return nil
+        }
+        if restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
+            !self.isLossPassing
+        {
+            self.memory.restoresAfterQuorumLoss.insert(restore.metadata.name)
+        }
+        // A refusal is asked about again, which is no sign that the action had no effect.
+        self.memory.successes[action.id] = nil
+        if let turn = self.act(action, why: why, yielding: true) { return turn }
+        guard restore.spec.approved, !restore.isAutomatic else { return nil }
+        let waiting = self.wait("The data of the restore \(restore.metadata.name) is being built.", for: Self.jobInterval)
+        if self.restoration != nil { return self.jobs[.restore] == nil ? nil : waiting }
+        return (self.status.clusterID == nil ? nil : self.startMembers()) ?? waiting
+    }
+
+    /// - Parameter kept: Members that a deleted cluster of this name left. The spec asks for other data, so theirs is moved
+    ///   aside.
+    mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> Turn? {
+        switch self.choice(for: source, of: nil) {
+        case .known(let choice):
+            let instead =
+                kept.isEmpty
+                ? ""
+                : " as spec.bootstrap.restore says. What a deleted cluster of this name left is moved aside first: "
+                    + kept.joined(separator: ", ")
+            self.event(
+                "RecoveryPlanned", "The cluster is made from \(choice.origin), revision \(choice.resolved.revision)\(instead).")
+            self.beginOperation(choice, for: nil)
+            return self.takeRestoreStep()
+        case .ask(let action, let why):
+            self.memory.successes[action.id] = nil
+            return self.act(action, why: why)
+        case .missing(let message):
+            let without = kept.isEmpty ? "the cluster begins empty" : "the cluster starts with the data that was kept"
+            self.block(
+                "Bootstrap", "spec.bootstrap.restore cannot be done: \(message)",
+                until: "the snapshot is there; or spec.bootstrap.restore is taken out: then \(without)")
+            return self.wait(message, for: .seconds(1))
+        }
+    }
+
+    private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> Turn? {
+        let name = restore.metadata.name
+        self.event(
+            "RecoveryApproved", "Restore \(name) begins from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
+        if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
+            self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
+        }
+        self.beginOperation(choice, for: restore)
+        // The object says no more than "stopping" before the operation is stored: a crash in between begins it again.
+        self.report(.stopping, artifact: choice.resolved.snapshot?.artifact)
+        return self.wait("The restore \(name) begins.", for: .milliseconds(10))
+    }
+
+    /// Whether the surviving logs and the archive are restored with the snapshot: when the cluster has no quorum, and the
+    /// request names no source.
+    func bringsBackAll(_ restore: EtcdRestore) -> Bool {
+        restore.spec.source.from == nil && !restore.spec.source.isUndo && !self.view.isQuorate
+    }
+
+    /// What a restore of this data does, without the name of its first member.
+    /// - Parameter restore: Nil for a cluster that is created from a backup.
+    func restoration(of choice: RestoreChoice, for restore: EtcdRestore?) -> Restoration {
+        let (question, resolved) = (choice.question, choice.resolved)
+        var restoration = Restoration(
+            member: "", request: restore?.metadata.name, token: self.newToken(), revision: resolved.revision,
+            lastSeen: restore == nil ? 0 : self.status.revision)
+        restoration.snapshot = resolved.snapshot.map { .init(uri: $0.uri, sha256: $0.sha256, clusterID: $0.labels.clusterID) }
+        restoration.target = restore?.spec.source.target ?? question.target
+        restoration.from = question.from
+        restoration.allowsDamagedLog = question.allowsDamagedLog
+        restoration.staged = resolved.staged
+        restoration.sizeBytes = resolved.sizeBytes
+        restoration.highestRevision = resolved.highestRevision
+        restoration.writtenBy = resolved.writtenBy
+        restoration.resolved = resolved.meaning
+        restoration.timing = resolved.timing
+        restoration.sources = resolved.sources
+        restoration.omitted = resolved.omitted
+        restoration.replacedClusterID = self.replacedClusterID
+        restoration.undone = question.aside
+        if !question.aside.isEmpty, self.restoration == nil { restoration.since = self.startRevision }
+        // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
+        if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {
+            restoration.lostCluster = question.clusterID
+        }
+        if let replaced = self.restoration {
+            restoration.movedAside = replaced.movedAside
+            restoration.inheritedLabel = replaced.label
+            restoration.discardsMembers = !self.holdsOldMembers
+        }
+        return restoration
+    }
+
+    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?) {
+        var restoration = self.restoration(of: choice, for: restore)
+        // Its name must be free on machines that do not answer, too.
+        let unseen = self.view.members.filter(\.isUnseen).map(\.name) + self.view.abandoned
+        let name = self.name
+        let free = (1...9).map { "\(name)-\($0)" }.first { !unseen.contains($0) } ?? "\(name)-1"
+        restoration.member = self.isInPods ? self.takeNames(1)[0] : free
+        if !unseen.isEmpty {
+            self.event(
+                "MachinesMissing",
+                "\(unseen.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. What "
+                    + "clients still write there is lost; they are stopped when their \(self.whereabouts) are back.", .warning)
+        }
+        self.begin(
+            .restore(restoration), step: .stop, intent: "Restore revision \(restoration.revision) from \(choice.origin).")
+        // A preview of the cluster that is now replaced is built again later.
+        self.cancelJob(.restore)
+        self.memory.movedAside = []
+        self.memory.resolved[choice.question.asker] = nil
+        self.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
+        self.status.phase = .recovering
+    }
+
+    /// Removes data that was built for a restore which then did not begin, or was cancelled.
+    mutating func discardStagedData() -> Turn? {
+        guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
+            self.status.clusterID != nil
+        else { return nil }
+        return self.act(.discardStagedData, why: "No restore needs the data that was built for one.", yielding: true)
+    }
+
+    // MARK: The steps
+
+    /// Stop all, move all aside, write the data of one member, start it. Each step looks at the machine first, so that it can
+    /// be taken again after any crash. Nothing is deleted.
+    mutating func continueRestore() -> Turn? {
+        guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
+        if !restoration.discardsMembers, self.holdsOldMembers {
+            restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
+        }
+        self.memory.movedAside = []
+        // The members are looked at once more before they are stopped.
+        if operation.step == .stop, restoration.request != nil {
+            restoration.lastSeen = max(restoration.lastSeen, self.status.revision)
+        }
+        self.operation?.change = .restore(restoration)
+        return self.cancelRestore(restoration) ?? self.beginRestore() ?? self.takeRestoreStep()
+    }
+
+    /// Whether the members that have places are still those of the cluster that the restore under way replaces.
+    var holdsOldMembers: Bool {
+        (self.operation?.step == .stop || self.operation?.step == .moveAside) && self.restoration?.discardsMembers == false
+    }
+
+    private mutating func takeRestoreStep() -> Turn? {
+        guard let restoration = self.restoration else { return nil }
+        if let failure = restoration.failure { return self.awaitReplacement(because: failure) }
+        switch self.operation?.step {
+        case .stop: return self.stopMembers(restoration)
+        case .moveAside: return self.moveDataAside(restoration)
+        case .restore: return self.restoreData(restoration)
+        default: return self.startRestored(restoration)
+        }
+    }
+
+    /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
+    private mutating func fail(_ restoration: Restoration, because failure: String) -> Turn {
+        var failed = restoration
+        failed.failure = failure
+        self.operation?.change = .restore(failed)
+        self.operation?.intent = "The restore failed: \(failure)"
+        self.event("RecoveryFailed", "\(restoration.label): \(failure)", .warning)
+        return self.awaitReplacement(because: failure)
+    }
+
+    private mutating func awaitReplacement(because failure: String) -> Turn {
+        let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
+        let remedy = "quorate restore \(self.name) plans another restore\(undo)"
+        if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
+            request.status.reason = ActionError.unrestorable
+            self.write(request, .failed, "\(failure). No member runs: \(remedy).")
+        }
+        self.block("Restore", failure, until: remedy)
+        return self.wait("The restore failed, and no member runs.", for: .seconds(1))
+    }
+
+    private mutating func stopMembers(_ restoration: Restoration) -> Turn? {
+        self.report(.stopping)
+        let running = self.view.members.filter(\.isRunning).map(\.name)
+        if !running.isEmpty {
+            return self.act(.stop(members: running, grace: .seconds(5)), why: "The old cluster's members are stopped first.")
+        }
+        self.operation?.step = .moveAside
+        return self.moveDataAside(restoration)
+    }
+
+    private mutating func moveDataAside(_ restoration: Restoration) -> Turn? {
+        self.report(.movingAside)
+        if self.view.members.contains(where: \.isRunning) {
+            self.operation?.step = .stop
+            return self.stopMembers(restoration)
+        }
+        if let next = self.view.members.first(where: { $0.process != nil }) {
+            return self.act(
+                .retire(member: next.name, label: restoration.discardsMembers ? "broken-restore" : restoration.label),
+                why: "The old data is moved aside, never deleted.")
+        }
+        // This step is stored before a new place is made. So from here on no place holds old data.
+        self.operation?.step = .restore
+        self.status.clusterID = nil
+        self.status.token = restoration.token
+        self.status.members = []
+        return self.wait("The old data is out of the way.", for: .milliseconds(10))
+    }
+
+    private mutating func restoreData(_ restoration: Restoration) -> Turn? {
+        self.report(.restoring)
+        let member = restoration.member
+        if self.isTaken(member) {
+            var renamed = restoration
+            renamed.member = self.takeNames(1)[0]
+            self.operation?.change = .restore(renamed)
+            return self.wait("Something else has the name \(member).", for: .milliseconds(10))
+        }
+        guard let process = self.view[member]?.process, !self.awaitsPod(member) else {
+            return self.provision([member], why: "The first member needs a directory and ports.")
+        }
+        switch process.data {
+        case .present:
+            self.operation?.step = .start
+            return self.startRestored(restoration)
+        case .lost:
+            return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data is gone again.")
+        case .empty:
+            let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
+            if let failure = self.memory.failures[action.retryID], let name = restoration.request {
+                // Other failures may pass, so they end only a restore whose request was deleted.
+                let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
+                if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
+                    return self.fail(restoration, because: failure.message)
+                }
+            }
+            return self.act(action, why: "The restored data becomes the data of the first member.")
+        }
+    }
+
+    private mutating func startRestored(_ restoration: Restoration) -> Turn? {
+        self.report(.starting)
+        let name = restoration.member
+        guard let member = self.view[name], let process = member.process, process.data == .present else {
+            self.operation?.step = .restore
+            return self.restoreData(restoration)
+        }
+        if !member.isRunning {
+            if let turn = self.issueCertificates() { return turn }
+            guard self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
+            let only = [InitialMember(name: name, peerURL: process.place.peerURL)]
+            let options = self.startOptions(.existing, cluster: only, security: self.wantedSecurity(of: name))
+            return self.act(
+                .start(members: [self.memberStart(name, options)]),
+                why: "The restored member is started.")
+        }
+        guard self.view.isQuorate, let clusterID = self.view.clusterID else {
+            return self.wait("Waiting for the restored member to lead.")
+        }
+        self.status.clusterID = String(clusterID, radix: 16)
+        (self.status.revision, self.memory.revision) = (self.view.revision, self.view.revision)
+        // The member's place records what was restored.
+        let restored = process.origin
+        self.status.lastRestore = LastRestore(
+            name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
+        self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
+        // What is written from here on is in no backup yet: the next snapshot is due at once.
+        self.status.backup.recoveryWindow = nil
+        self.status.backup.lastScheduledTime = nil
+        self.report(.growing, restored)
+        let loss = restoration.summary(restored: restored?.revision ?? restoration.revision)
+        // No restore's report names it where the spec asked.
+        let aside = restoration.request == nil ? restoration.movedAside : []
+        let kept = aside.isEmpty ? "" : " The data that was there before is in \(aside.joined(separator: ", "))."
+        self.event("RecoverySucceeded", "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
+        self.operation = nil
+        return self.wait("The restored member leads; the cluster grows to \(self.spec.replicas).", for: .milliseconds(10))
+    }
+
+}
+
+extension EtcdRestore {
+    /// Whether it is approved, and nobody has deleted it.
+    var isWanted: Bool { self.spec.approved && self.metadata.deletionTimestamp == nil }
+}
+
+extension Restoration {
+    fileprivate var options: RestoreOptions {
+        var options = RestoreOptions(token: self.token, sha256: self.snapshot?.sha256)
+        options.snapshotClusterID = self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
+        options.lastSeen = max(self.lastSeen, self.highestRevision)
+        options.target = self.target
+        // The deletion was found when the restore began, and is not searched for again.
+        if case .beforeDelete = self.target { options.target = .revision(self.revision) }
+        options.revision = self.revision
+        options.staged = self.staged
+        options.from = self.from
+        options.sources = self.sources
+        options.allowsDamagedLog = self.allowsDamagedLog
+        options.aside = self.undone
+        options.lostCluster = self.lostCluster.map { RestoreOptions.LostCluster(id: $0, survivors: self.movedAside) }
+        return options
+    }
+}

@@ -1,0 +1,234 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+/// The data that a restore begins with.
+struct RestoreChoice {
+    var question: TargetQuestion
+    var resolved: ResolvedTarget
+
+    /// For people.
+    var origin: String {
+        guard self.question.aside.isEmpty else { return "the data that the last restore moved aside" }
+        if self.resolved.usesSurvivors, self.resolved.snapshot != nil {
+            return "the backups and the surviving members' data"
+        }
+        return self.resolved.snapshot?.uri ?? self.question.from ?? RestoreOptions.leftovers
+    }
+}
+
+/// The answer to what a restore begins with.
+enum RestoreAnswer {
+    case known(RestoreChoice)
+    /// This action finds it out.
+    case ask(Action, why: String)
+    /// There is nothing to restore, for this reason.
+    case missing(String)
+}
+
+extension Draft {
+    /// How long a refusal stands for a restore that no person would ask for again.
+    private static let refusalLifetime: Duration = .seconds(30)
+
+    /// Finds the data that a restore begins with, and the revision that its target means. The catalog of the backup store
+    /// chooses the files, when the action is carried out.
+    /// - Parameter restore: The request; nil for a cluster that is created from a backup.
+    func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreAnswer {
+        var question = TargetQuestion(
+            asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
+            from: source.from)
+        question.allowsDamagedLog = source.allowsDamagedLog
+        if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
+        question.stagesData = restore?.spec.approved ?? true
+        question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
+        if question.includesLaterWrites { question.survivors = self.survivingData }
+        if let refusal = self.refusal(of: question) { return .missing(refusal) }
+        if source.isUndo {
+            question.aside = self.undoSources
+            guard !question.aside.isEmpty else {
+                return .missing("found no data that a restore of \(self.name) moved aside.\(self.silenceNote)")
+            }
+            // A restore that is interrupted may have moved only some of it.
+            if self.restoration != nil { question.survivors = self.dataInPlace }
+        } else if source.from == nil {
+            guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
+            question.snapshots = listing.snapshots
+            question.damagedSnapshots = self.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
+            guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
+        }
+        if let restore { Self.pin(&question, to: restore) }
+        return self.answer(to: question, of: restore)
+    }
+
+    /// An approved plan restores what it showed, even if there is a newer snapshot by now, or the key was deleted again.
+    private static func pin(_ question: inout TargetQuestion, to restore: EtcdRestore) {
+        guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return }
+        if let artifact = shown.artifact, question.from == nil, question.target == .latest {
+            question.snapshots.removeAll { $0.uri != artifact.uri }
+        }
+        guard shown.revision > 0 else { return }
+        // A store that was named may belong to a cluster that still writes to it.
+        let hasGrown = question.target == .latest && question.from != nil && shown.artifact?.revision ?? .max < shown.revision
+        if case .beforeDelete = question.target { question.target = .revision(shown.revision) }
+        if hasGrown, shown.revision > 1 { question.target = .revision(shown.revision) }
+    }
+
+    private func answer(to question: TargetQuestion, of restore: EtcdRestore?) -> RestoreAnswer {
+        let action = Action.resolveTarget(question)
+        let why =
+            question.stagesData
+            ? "The restored data is built in full before any member is stopped." : "A preview tries the restore on a copy."
+        guard let answer = self.memory.resolved[question.asker], answer.question == action.id else {
+            if self.jobs[.restore]?.action.id == action.id { return .ask(action, why: why) }
+            let failure = self.memory.failures[action.retryID].flatMap { $0.isFinal(at: self.now) ? $0 : nil }
+            return failure.map { .missing($0.message) } ?? .ask(action, why: why)
+        }
+        switch answer.resolution {
+        case .restorable(var resolved):
+            if let restore, let shown = restore.status.report, question.target != restore.spec.source.target {
+                resolved.meaning = shown.resolved
+            }
+            return .known(RestoreChoice(question: question, resolved: resolved))
+        case .refused(let message):
+            let isRepeated = restore?.isAutomatic ?? true
+            let isStale = !(.zero..<Self.refusalLifetime).contains(self.now - answer.time)
+            return isRepeated && isStale ? .ask(action, why: why) : .missing(message)
+        }
+    }
+
+    /// The restore that has begun, whether it goes on or has failed.
+    var restoration: Restoration? {
+        if case .restore(let restoration)? = self.operation?.change { restoration } else { nil }
+    }
+
+    /// The id of the cluster that a restore would replace. While one is under way, the cluster that that one replaces.
+    var replacedClusterID: String? { self.status.clusterID ?? self.restoration?.replacedClusterID }
+
+    /// The data directories of the old members that have their data, and have not been moved aside.
+    private var dataInPlace: [String] {
+        guard self.restoration == nil || self.holdsOldMembers else { return [] }
+        return self.view.members.compactMap(\.process).filter { $0.data == .present && !$0.isUnseen }.map(\.place.dataDirectory)
+    }
+
+    /// The data directories of the old members, wherever they are now.
+    private var survivingData: [String] { self.dataInPlace + (self.restoration?.movedAside ?? []).map { "\($0)/data" } }
+
+    /// Why a target cannot be reached, as far as that is known without reading any backup.
+    private func refusal(of question: TargetQuestion) -> String? {
+        switch question.target {
+        case .time(let time):
+            if time > self.now { return "\(time.rfc3339) is in the future\(self.windowNote)" }
+            // The logs of a lost cluster's members reach further than its archive.
+            guard question.from == nil, !question.includesLaterWrites, let window = self.restorableWindow, time > window.latest
+            else { return nil }
+            return "\(time.rfc3339) is outside of what can be restored\(self.windowNote)"
+        case .revision(let revision):
+            // Without quorum, the members and the archive may have more than the controller saw.
+            guard question.from == nil, self.view.isQuorate, self.status.revision > 0, revision > self.status.revision else {
+                return nil
+            }
+            return "revision \(revision) was not seen yet: the highest is \(self.status.revision)\(self.windowNote)"
+        case .beforeDelete, .latest: return nil
+        }
+    }
+
+    private func noSnapshot(_ source: RestoreSource) -> String {
+        guard source.target != .latest else { return "there is no whole snapshot of this cluster\(self.othersNote)" }
+        return "there is no whole snapshot to begin with; quorate snapshot \(self.name) takes one\(self.othersNote)"
+    }
+
+    /// Names the times that can be restored, for the end of a sentence.
+    private var windowNote: String {
+        if let window = self.restorableWindow {
+            return "; the recovery window is \(window.earliest.rfc3339) to \(window.latest.rfc3339)"
+        }
+        return
+            "; there is no recovery window, since the log is not archived: only what is in a snapshot can be brought back"
+    }
+
+    /// Names the newest snapshot that a restore may be made from if it is asked for by its name.
+    var othersNote: String {
+        guard let other = self.input.observed.snapshots?.others.last else { return "" }
+        return "; \(other.uri) may belong to another cluster: name it to restore it anyway"
+    }
+
+    var unreadableStore: String {
+        "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")"
+    }
+
+    /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
+    func awaitsArchive(_ restore: EtcdRestore) -> Bool {
+        guard restore.spec.source.target != .latest, self.view.isQuorate, let archive = self.input.observed.archive,
+            archive.failure == nil || archive.spool != nil, let asked = restore.metadata.creationTimestamp
+        else { return false }
+        let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
+        return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
+    }
+}
+
+// MARK: What was shown is what happens
+
+extension Draft {
+    /// How the cluster stands, for a plan that is shown now.
+    var basis: RestoreBasis {
+        let isQuorate = self.view.isQuorate
+        let survivors = self.view.members.filter { self.dataInPlace.contains($0.process?.place.dataDirectory ?? "") }.map(
+            \.name)
+        return RestoreBasis(
+            clusterID: self.status.clusterID ?? "", isQuorate: isQuorate, survivors: isQuorate ? [] : survivors)
+    }
+
+    /// What of the cluster is no longer as it was when a plan was shown that is approved now; nil where all is, and where
+    /// nothing was shown. Writes to a cluster that serves are none of it: the plan says that they are lost.
+    func difference(since restore: EtcdRestore) -> String? {
+        guard restore.spec.approved, let shown = restore.status.basis else { return nil }
+        let now = self.basis
+        if shown.clusterID != now.clusterID {
+            let (old, new) = (Self.named(shown.clusterID), Self.named(now.clusterID))
+            return "it was shown for \(old), and \(self.name) is \(new) now"
+        }
+        if shown.isQuorate, !now.isQuorate {
+            // It may be an election, which is over soon.
+            guard self.status.phase == .quorumLost else { return nil }
+            return
+                "\(self.name) has lost its quorum since it was shown: what its members still have can be brought back as well"
+        }
+        if !shown.isQuorate, now.isQuorate {
+            return "\(self.name) has quorum again since it was shown, and would be stopped"
+        }
+        let gone = shown.survivors.filter { !now.survivors.contains($0) }
+        if !gone.isEmpty, restore.spec.source.from == nil, !restore.spec.source.isUndo {
+            return "the data of \(gone.joined(separator: ", ")) is gone since it was shown, and would not be brought back"
+        }
+        guard restore.spec.source.from == nil, let artifact = restore.status.report?.artifact,
+            let listing = self.input.observed.snapshots,
+            !listing.snapshots.contains(where: { $0.uri == artifact.uri && $0.sha256 == artifact.sha256 })
+        else { return nil }
+        return "the snapshot that was shown is gone: \(artifact.uri)"
+    }
+
+    /// The same of the data that a restore would begin with.
+    func difference(since restore: EtcdRestore, to choice: RestoreChoice) -> String? {
+        guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return nil }
+        if let artifact = shown.artifact, let manifest = choice.resolved.snapshot, choice.question.target == .latest,
+            artifact.uri != manifest.uri || artifact.sha256 != manifest.sha256
+        {
+            return "it would begin from \(manifest.uri), and not from the snapshot that was shown: \(artifact.uri)"
+        }
+        guard shown.revision > 0, choice.resolved.revision != shown.revision else { return nil }
+        return "revision \(choice.resolved.revision) would be brought back, and not \(shown.revision) as was shown"
+    }
+
+    private static func named(_ clusterID: String) -> String {
+        clusterID.isEmpty ? "no cluster yet" : "cluster \(clusterID)"
+    }
+
+    mutating func outdate(_ restore: EtcdRestore, _ difference: String) -> Turn? {
+        self.refuse(
+            restore, .outdated, "Not carried out: \(difference). \(restore.planCommand) shows what it would do now.")
+        return nil
+    }
+}

@@ -1,0 +1,122 @@
+public import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+public import Resources
+internal import Runtimes
+
+// The plan and the report of a restore. Both are made from the same values, so they agree.
+
+extension Draft {
+    /// Completes the restores whose cluster has grown to its size.
+    mutating func completeGrownRestores() {
+        let wanted = self.spec.replicas
+        let ready = self.view.voters.count(where: \.isHealthy)
+        let isGrown =
+            self.view.isQuorate && self.view.voters.count == wanted && ready == wanted && self.operation == nil
+        for restore in self.input.requests.restores where restore.status.phase == .growing {
+            let message = "\(ready) of \(wanted) members are up (\(min(100, ready * 100 / max(1, wanted))) %)"
+            if isGrown {
+                // First: after a crash in between, this one is still there to tell them by.
+                self.answerRepeated(of: restore)
+                self.write(restore, .succeeded, restore.status.report?.summary ?? "")
+            } else if restore.status.message != message {
+                self.write(restore, .growing, message)
+            }
+        }
+    }
+
+    /// Shows what a restore would do. It changes and blocks nothing.
+    mutating func preview(_ restore: EtcdRestore, _ choice: RestoreChoice) {
+        var restore = restore
+        var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
+        if restore.spec.source.isUndo { report.summary += self.silenceNote }
+        if choice.resolved.usesSurvivors { report.summary += " The surviving members' logs were read for this plan." }
+        report.summary += self.usersNote(of: choice)
+        let unseen = self.view.members.filter(\.isUnseen).map(\.name)
+        if !unseen.isEmpty {
+            report.summary +=
+                " \(unseen.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. If they "
+                + "run, clients may still write there, and that would be lost: fix the network first if you can."
+        }
+        restore.status.report = report
+        restore.status.basis = self.basis
+        // However long it took to read the snapshot, a person has time to read this.
+        restore.status.expires = self.now + Orders.patience
+        let end = restore.end ?? self.now
+        self.write(restore, .awaitingApproval, "Nothing is done unless it is approved by \(end): \(restore.approvalCommand)")
+    }
+
+    /// Writes to the restore that asked how far it is.
+    /// - Parameters:
+    ///   - restored: What was restored, once that is known.
+    ///   - artifact: The snapshot, when the restore begins.
+    mutating func report(_ phase: RestorePhase, _ restored: RestoredData? = nil, artifact: SnapshotArtifact? = nil) {
+        guard let restoration = self.restoration,
+            var restore = self.input.requests.restores.first(where: { $0.metadata.name == restoration.request })
+        else { return }
+        if restore.status.startedAt == nil { restore.status.startedAt = self.now }
+        restore.status.report = restoration.report(artifact: artifact ?? restore.status.report?.artifact, restored)
+        let failure = self.memory.sortedFailures.last { self.now - $0.last < .seconds(60) }
+        self.write(
+            restore, phase, failure.map { "\($0.action): \($0.message); it is tried again" } ?? self.operation?.intent ?? "")
+    }
+
+    mutating func write(_ restore: EtcdRestore, _ phase: RestorePhase, _ message: String) {
+        var restore = restore
+        restore.status.phase = phase
+        restore.status.message = message
+        if phase == .succeeded || phase == .failed { restore.status.completedAt = restore.status.completedAt ?? self.now }
+        self.write(restore)
+    }
+}
+
+extension Restoration {
+    /// - Parameter restored: Nil until the data is in place.
+    fileprivate func report(artifact: SnapshotArtifact?, _ restored: RestoredData?) -> RestoreResult {
+        let revision = restored?.revision ?? self.revision
+        var report = RestoreResult(
+            artifact: artifact, lastSeenRevision: self.lastSeen, possiblyLost: self.lostRevisions(after: revision),
+            summary: self.summary(restored: restored?.revision), movedAside: self.movedAside)
+        report.target = self.target
+        report.revision = revision
+        report.writtenBy = revision == self.revision ? self.writtenBy : nil
+        report.resolved = self.target == .latest ? "" : self.resolved ?? ""
+        report.timing = self.timing
+        report.startRevision = restored?.startRevision ?? 0
+        report.sources = restored?.sources ?? self.sources
+        return report
+    }
+
+    /// The revisions that the controller saw and that are not restored.
+    private func lostRevisions(after revision: Int64) -> ClosedRange<Int64>? {
+        // After a restore the cluster continued far above the old data: no write had the revisions between.
+        let kept = max(self.since > 0 ? self.since : revision, 1)
+        return self.lastSeen > kept ? (kept + 1)...self.lastSeen : nil
+    }
+
+    /// The recovery point and what is lost, in sentences.
+    /// - Parameter restored: The revision that was restored; nil for a plan.
+    func summary(restored: Int64?) -> String {
+        let revision = restored ?? self.revision
+        let time = (revision == self.revision ? self.writtenBy : nil).map { ", written at or before \($0)" } ?? ""
+        let point = "\(restored == nil ? "Restores" : "Restored") up to revision \(revision)\(time)"
+        let undone = self.undone.isEmpty ? "" : ", as the cluster was before the last restore"
+        let known = self.lostRevisions(after: revision).map { lost in
+            lost.count == 1
+                ? ", including revision \(lost.lowerBound)" : ", including revisions \(lost.lowerBound) to \(lost.upperBound)"
+        }
+        let omitted = self.omitted.map { " \($0.prefix(1).uppercased())\($0.dropFirst())." }.joined()
+        return "\(point)\(undone). Any later writes \(restored == nil ? "will be" : "are") lost\(known ?? "").\(omitted)"
+    }
+}
+
+extension SnapshotManifest {
+    /// The manifest as resources carry it.
+    public var artifact: SnapshotArtifact {
+        SnapshotArtifact(
+            uri: self.uri, sizeBytes: self.sizeBytes, sha256: self.sha256, revision: self.contents.revision,
+            raftIndex: self.contents.raftIndex, raftTerm: self.contents.raftTerm, clusterID: self.labels.clusterID,
+            takenAt: self.labels.takenAt, member: self.labels.member)
+    }
+}

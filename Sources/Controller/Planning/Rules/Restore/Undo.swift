@@ -1,0 +1,83 @@
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+/// Taking a restore back: what it moved aside is brought back by another one.
+extension Draft {
+    /// What the last restore in place moved aside and is still there: of each member the newest.
+    var lastMovedAside: [RemovedData] {
+        guard let removed = self.input.observed.removed else { return [] }
+        guard let label = self.lastLabel(in: removed.data) else { return [] }
+        var newest: [String: RemovedData] = [:]
+        for data in removed.data where data.label == label {
+            if newest[data.member].map({ $0.movedAt < data.movedAt }) ?? true { newest[data.member] = data }
+        }
+        return newest.values.sorted { $0.member.naturallyPrecedes($1.member) }
+    }
+
+    /// What the last restore's data is labelled with; nil where there was none, or it is not known.
+    private func lastLabel(in data: [RemovedData]) -> String? {
+        if let last = self.status.lastRestore { return last.label }
+        // Controllers of earlier versions did not write down which it was.
+        let restores = data.filter { !Self.otherLabels.contains($0.label) && !Self.isMemberID($0.label) }
+        return restores.max { $0.movedAt < $1.movedAt }?.label
+    }
+
+    /// The label of what is moved aside for `spec.bootstrap.restore`.
+    static let bootstrapLabel = "restore"
+
+    /// What else members' data is moved aside for. See `clearPlace`, and the runtime.
+    private static let otherLabels: Set = ["leftover", "unwanted", "removed", "broken-restore", "unknown", "deleted"]
+
+    private static func isMemberID(_ label: String) -> Bool {
+        label.utf8.count >= 8 && UInt64(label, radix: 16) != nil
+    }
+
+    /// The revision that the cluster went on from after its last restore; 0 where that is not known.
+    var startRevision: Int64 {
+        if let last = self.status.lastRestore { return last.startRevision }
+        return self.view.members.compactMap { $0.process?.origin?.startRevision }.max() ?? 0
+    }
+
+    /// The member directories that an undo brings back: those that the restore under way has moved aside, or else the last one.
+    var undoSources: [String] {
+        if let restoration = self.restoration { return restoration.label == Self.bootstrapLabel ? [] : restoration.movedAside }
+        return self.lastMovedAside.filter { $0.label != Self.bootstrapLabel }.map(\.path)
+    }
+
+    /// Names the machines on which more may be, for the end of a text.
+    var silenceNote: String {
+        guard let silent = self.input.observed.removed?.silent, !silent.isEmpty else { return "" }
+        return
+            " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: it does not answer, or its "
+            + "agent is of an earlier version."
+    }
+
+    // MARK: Cancelling
+
+    /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
+    /// again, as any that do not run.
+    mutating func cancelRestore(_ restoration: Restoration) -> Turn? {
+        guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
+            let name = restoration.request, restoration.inheritedLabel == nil
+        else { return nil }
+        let request = self.input.requests.restores.first { $0.metadata.name == name }
+        if request?.isWanted == true { return nil }
+        let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
+        guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
+        let message = "Cancelled before any data was moved aside: the old members are started again."
+        if var request {
+            request.status.reason = Orders.Refusal.withdrawn.rawValue
+            self.write(request, .failed, message)
+        }
+        self.event("RecoveryCancelled", "\(name): \(message)")
+        return self.endOperation("The restore \(name) was cancelled.")
+    }
+}
+
+extension LastRestore {
+    /// The label of the data that it moved aside.
+    var label: String { self.movedAsideAs ?? (self.name.isEmpty ? Draft.bootstrapLabel : self.name) }
+}

@@ -1,0 +1,77 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+// Members that refuse the controller. A refusal is an answer: such a member runs, and what is wrong, if anything, is between
+// it and the controller. So it is neither restarted nor replaced, and its cluster is not restored.
+
+extension Draft {
+    /// What etcd says to a controller that is none of its users; nil where it has no users, or nobody could be asked.
+    var userRefusal: String? {
+        self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.needsUser)?.failure
+    }
+
+    /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
+    var withheld: (member: String, refusal: Refusal)? {
+        if !self.view.isQuorate, let leader = self.view.leader, let words = self.input.observed.userRefusal {
+            return (leader, .user(words))
+        }
+        guard !self.view.isServing, let member = self.view.voters.first(where: { $0.refusal != nil }),
+            let refusal = member.refusal
+        else { return nil }
+        let following = self.view.voters.count(where: \.mayFollow)
+        return following >= ClusterView.quorum(of: self.view.voters.count) ? (member.name, refusal) : nil
+    }
+
+    /// Keeps a cluster that runs from being taken for a lost one, because it does not let the controller in.
+    mutating func waitForAccess() -> Turn? {
+        guard !self.view.isQuorate else { return nil }
+        let serving = self.view.voters.first(where: \.reachesQuorum).flatMap { member in
+            member.refusal.map { (member: member.name, refusal: $0) }
+        }
+        guard let (member, refusal) = serving ?? self.withheld else { return nil }
+        self.block("Everything but starting members", "\(member): \(refusal.words)", until: self.remedy(for: refusal))
+        return self.wait("\(member) answers, but the controller cannot read its status: \(refusal.words).", for: .seconds(1))
+    }
+
+    private func remedy(for refusal: Refusal) -> String {
+        switch refusal {
+        case .certificates:
+            self.certificateProblem?.message ?? "both sides accept each other's certificates, as spec.tls names them"
+        case .user: self.userRemedy
+        case .stranger: "no other program listens on that port"
+        }
+    }
+
+    /// Says which change of members is due, and does not begin it: etcd would refuse it midway.
+    /// - Parameter next: What would be done.
+    mutating func withholdChange(because refusal: String, _ next: (inout Draft) -> Turn?) {
+        var trial = self
+        guard next(&trial) != nil else { return }
+        let intent = trial.operation.map { $0.member == nil ? "" : "\($0.intent) " } ?? ""
+        self.block("Change members", "\(intent)etcd refuses the controller: \(refusal)", until: self.userRemedy)
+    }
+
+    /// A restore would end with a cluster that refuses the controller as well, and could not grow: that is for a person.
+    mutating func leaveRestoreToPerson() -> Turn? {
+        guard let member = self.view.voters.first(where: { $0.refusal != nil }), let refusal = member.refusal else {
+            return nil
+        }
+        // Without a quorum nobody can log in. Afterwards the controller can: it has root's password.
+        if case .user = refusal, let root = self.input.observed.root, root.login != .refused { return nil }
+        self.block(
+            "Restore", "\(member.name) runs, and refuses the controller: \(refusal.words)",
+            until: "it lets the controller in, or a person restores the cluster")
+        return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
+    }
+
+    /// The certificate that the controller issues to itself is root's, who may do everything.
+    var userRemedy: String {
+        if let auth = self.spec.auth { return "\(auth.place) has the password of root" }
+        guard let tls = self.spec.tls else { return "spec.auth names the password of root" }
+        guard let files = tls.client else {
+            return "every member speaks TLS: then the controller logs in as root with its certificate"
+        }
+        return "the user that \(files.certFile) names as its common name has the role root"
+    }
+}

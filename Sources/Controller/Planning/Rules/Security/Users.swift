@@ -1,0 +1,69 @@
+internal import ClusterState
+internal import Domain
+internal import Resources
+internal import Runtimes
+
+// etcd's users, where the spec has `auth`. Without it they are left to people.
+
+extension Draft {
+    /// Has etcd ask everybody for a user, and gives root the password that the spec names.
+    mutating func keepUsers() -> Turn? {
+        guard let auth = self.spec.auth, self.view.isQuorate, let root = self.input.observed.root else { return nil }
+        if let failure = root.failure {
+            self.block("Give root its password", failure, until: "\(auth.place) can be read and has a password")
+            return nil
+        }
+        switch (self.input.observed.isAuthEnabled, root.login) {
+        case (false?, _): return self.enableAuthentication(auth)
+        case (true?, .otherwise):
+            return self.act(
+                .changeRootPassword(via: self.view.endpoints),
+                why: "\(auth.place) holds a password that is not root's current one.",
+                yielding: true)
+        default: return nil
+        }
+    }
+
+    /// Does not create a cluster that could not be given its root password: it would be open to everybody.
+    mutating func waitForRootPassword() -> Turn? {
+        guard let auth = self.spec.auth, let failure = self.input.observed.root?.failure else { return nil }
+        self.block("Bootstrap", failure, until: "\(auth.place) can be read and has a password")
+        return self.wait("The cluster is not created without root's password: \(failure).", for: .seconds(1))
+    }
+
+    /// Whether the cluster must not be reported as available, because it is to have users and is open to everybody. One that was
+    /// available before it got `spec.auth` stays so.
+    var awaitsAuthentication: Bool {
+        self.spec.auth != nil && !self.isAdopting && self.input.observed.isAuthEnabled != true
+            && !self.cluster.status.conditions.contains { $0.type == "Available" && $0.status == .true }
+    }
+
+    /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.
+    func usersNote(of choice: RestoreChoice) -> String {
+        guard choice.resolved.isAuthEnabled else { return "" }
+        let isRoot = self.spec.auth != nil || self.spec.tls != nil
+        return " Authentication is enabled in it: users and passwords go back to what they were"
+            + (isRoot ? "." : ", and the cluster has one member until spec.auth names the password of root.")
+    }
+
+    private mutating func enableAuthentication(_ auth: AuthSpec) -> Turn? {
+        let what = "Enable authentication"
+        // The members of a cluster that is to speak TLS get the password over that.
+        if self.spec.tls != nil, self.view.endpoints.contains(where: { !$0.hasPrefix("https://") }) {
+            self.block(what, "members still speak clear text", until: "every member speaks TLS")
+            return nil
+        }
+        // Before there were users, native members ended when authentication was enabled.
+        let old = self.view.members.filter { $0.process?.engine == .native && self.runsOldProgram($0) == true }
+        guard old.isEmpty else {
+            self.block(
+                what, "\(old.map(\.name).joined(separator: ", ")) run an older program, which may have no users",
+                until: "they were restarted: quorate restart \(self.name)")
+            return nil
+        }
+        return self.act(
+            .enableAuthentication(via: self.view.endpoints),
+            why: "spec.auth is given, and everybody may read and write until etcd asks for a user. Root gets the password in "
+                + "\(auth.place).", yielding: true)
+    }
+}

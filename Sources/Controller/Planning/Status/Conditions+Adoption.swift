@@ -1,0 +1,26 @@
+internal import Resources
+
+extension Conditions {
+    /// How far a running cluster was taken over; nil where none is to be, or was.
+    func adopting() -> Condition? {
+        let adoption = self.status.adoption
+        guard self.draft.cluster.adoptee != nil || adoption != nil else { return nil }
+        let members = adoption?.members ?? []
+        let gone = members.filter { $0.removedAt != nil }
+        if adoption?.completedAt != nil {
+            let names = gone.map { $0.name.isEmpty ? $0.id : $0.name }.joined(separator: ", ")
+            return self.make("Adopting", .false, "Adopted", names.isEmpty ? "" : "\(names) were replaced.")
+        }
+        if let blocked = self.status.blocked.first(where: { $0.action == Draft.takeOver }) {
+            let isUnderWay = self.status.activeAdoption != nil
+            return self.make(
+                "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
+                "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
+        }
+        guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
+        return self.make(
+            "Adopting", .true, "ReplacingMembers",
+            "\(gone.count) of \(members.count) members of the running cluster are replaced."
+                + (adoption?.clientsLeftWords.map { " \($0)." } ?? ""))
+    }
+}

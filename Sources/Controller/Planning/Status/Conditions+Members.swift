@@ -1,0 +1,175 @@
+internal import Resources
+internal import Runtimes
+
+// Whether the members are those that the spec asks for, and what happens where they are not.
+
+extension Conditions {
+    /// True while something is done, or comes by itself. Else it is False: `AsSpecified` where there is nothing to do, and with
+    /// another reason where a person has to do something first.
+    /// - Parameter updated: The condition `AllMembersUpdated`.
+    func progressing(_ updated: Condition) -> Condition {
+        if self.isBlind { return self.make("Progressing", .unknown, "RuntimeUnreadable", self.why) }
+        let operation = self.status.operation
+        let lack = self.lack
+        guard operation != nil || lack != nil || updated.status == .false else {
+            return self.make("Progressing", .false, "AsSpecified", "No change is in flight.")
+        }
+        let wanted = operation?.intent ?? lack ?? updated.message
+        if self.status.phase == .paused {
+            let remedy = "Nothing is done until: quorate resume \(self.draft.name)"
+            return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
+        }
+        if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }
+        let blocked = self.status.blocked.filter(Self.concernsMembers)
+        if let first = blocked.first(where: { !$0.goesOnByItself }) {
+            return self.make(
+                "Progressing", .false, "Blocked",
+                "\(wanted) \(first.action) waits: \(first.reason). It continues when: \(first.unblockedWhen)")
+        }
+        let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
+        if let operation {
+            let ready = "\(self.status.readyReplicas) of \(self.draft.spec.replicas) members are ready."
+            return self.make(
+                "Progressing", .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
+        }
+        if let lack { return self.make("Progressing", .true, "AwaitingMembers", lack + waits) }
+        let isRefused = updated.reason != Self.notUpdated
+        return self.make("Progressing", isRefused ? .false : .true, updated.reason, updated.message + waits)
+    }
+
+    /// Whether the cluster cannot become what its spec says before this is done. Backups and maintenance wait without that.
+    private static func concernsMembers(_ blocked: BlockedAction) -> Bool {
+        let actions = [
+            "Everything", "Bootstrap", "Provision", "Start", "Restart", "AddMember", "AddLearner", "Promote", "Replace",
+            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete", Draft.takeOver,
+        ]
+        return actions.contains { blocked.action == $0 || blocked.action.hasPrefix("\($0) ") }
+    }
+
+    func allMembersReady() -> Condition {
+        guard let lack = self.lack else {
+            let count = self.status.readyReplicas
+            let ready = count == 1 ? "The only member is ready." : "\(count) members are ready."
+            return self.make("AllMembersReady", .true, "AllMembersReady", ready)
+        }
+        return self.make("AllMembersReady", .false, "NotAllMembersReady", lack)
+    }
+
+    /// How many members are ready where that is not as the spec says, and what is the matter with the others.
+    private var lack: String? {
+        let (ready, wanted) = (self.status.readyReplicas, self.draft.spec.replicas)
+        guard ready != wanted || self.status.members.count != wanted else { return nil }
+        var groups: [(words: String, names: [String])] = []
+        for member in self.status.members where member.state != .ready {
+            let words = self.words(for: member)
+            if let index = groups.firstIndex(where: { $0.words == words }) {
+                groups[index].names.append(member.name)
+            } else {
+                groups.append((words, [member.name]))
+            }
+        }
+        let others = groups.map { " \($0.names.joined(separator: ", ")): \($0.words)." }.joined()
+        let count =
+            ready > wanted
+            ? "\(ready) members are ready, and the spec wants \(wanted)." : "\(ready) of \(wanted) members are ready."
+        return count + others
+    }
+
+    /// Why a member is not ready.
+    private func words(for member: MemberStatus) -> String {
+        guard let view = self.view[member.name] else { return "not known" }
+        if let process = view.process, self.draft.awaitsPod(process) {
+            return process.lastWords.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
+        }
+        if view.isUnseen { return self.draft.unseen(member.host) }
+        if view.isAdopted {
+            return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and silent"
+        }
+        if member.state == .removing { return "leaving" }
+        if view.process == nil { return "without a directory" }
+        if view.isLost { return Draft.lostData }
+        if !view.isRunning { return "not running" }
+        if let refusal = view.refusal { return refusal.words }
+        if view.response == nil { return "running, without an answer" }
+        if !view.isHealthy { return "without a leader" }
+        return view.isLearner ? "catching up" : "starting"
+    }
+
+    private static let notUpdated = "NotAllMembersUpdated"
+
+    func allMembersUpdated() -> Condition {
+        let outdated = self.draft.outdated
+        if outdated.isEmpty, let refusal = self.draft.quotaRefusal {
+            return self.make("AllMembersUpdated", .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
+        }
+        if outdated.isEmpty, let refusal = self.draft.sizeRefusal {
+            return self.make("AllMembersUpdated", .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
+        }
+        // Of members that do not run, or that no leader lists, nothing is known.
+        guard self.view.membershipKnown else {
+            return self.make("AllMembersUpdated", .unknown, "NoAnswer", "No leader could be asked for the members.")
+        }
+        if outdated.isEmpty, let condition = self.membersThatAreNotRestarted() { return condition }
+        if outdated.isEmpty {
+            return self.make(
+                "AllMembersUpdated", .true, "AllMembersUpdated",
+                "Every member that runs has the engine of the spec, with its options.")
+        }
+        let others = outdated.filter { self.draft.runsOtherEngine($0) }
+        if !others.isEmpty, let refusal = self.draft.versionRefusal {
+            let reason = self.draft.goesBack ? "DowngradeRefused" : "UpgradeRefused"
+            return self.make("AllMembersUpdated", .false, reason, refusal)
+        }
+        let what = others.isEmpty ? "with older options" : "another engine than \(self.draft.engineWords), or older options"
+        let names = outdated.map(\.name).joined(separator: ", ")
+        return self.make(
+            "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
+    }
+
+    /// `AllMembersUpdated` for members that differ from the spec, and that a rolling restart does not change.
+    private func membersThatAreNotRestarted() -> Condition? {
+        func condition(_ members: [MemberView], _ reason: String, _ message: String) -> Condition? {
+            let names = members.map(\.name).joined(separator: ", ")
+            return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
+        }
+        let asFound = self.view.listed.filter { self.draft.differsFromSpecEngine($0) }
+        return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still of the adopted cluster.")
+            ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.draft.name)")
+            ?? condition(self.draft.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
+    }
+}
+
+// MARK: Lost data
+
+extension Conditions {
+    /// There only while a member's data is gone.
+    func dataLost() -> [Condition] {
+        self.draft.loss.map { [self.make(Draft.dataLost, .true, $0.reason, $0.message)] } ?? []
+    }
+}
+
+extension Draft {
+    fileprivate static let dataLost = "DataLost"
+    static let lostData = "its data directory is lost"
+
+    /// Whether a voter that is in step has its data on a disk.
+    var hasCopy: Bool { self.view.voters.contains { $0.isHealthy && ($0.isAdopted || $0.process?.data == .present) } }
+
+    /// What is to be said of members whose data is gone; nil where there are none.
+    fileprivate var loss: (reason: String, message: String)? {
+        let lost = self.view.members.filter { $0.process?.data == .lost && !$0.isUnseen && !$0.isFormer }
+        guard !lost.isEmpty else { return nil }
+        let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
+        let gone = "A member's data directory is gone (\(places))."
+        if self.hasCopy { return ("Replaceable", "\(gone) Others have the data.") }
+        guard lost.contains(where: \.isHealthy) else { return ("NoCopy", "\(gone) No member that answers has the data.") }
+        return ("LastCopy", "\(gone) It is on no disk any more, and is lost when the processes that still serve it exit.")
+    }
+
+    /// Warns once of data that is gone; the condition stays for as long.
+    mutating func reportLoss() {
+        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.dataLost }
+        guard !isKnown, let loss = self.loss else { return }
+        self.event("DataLost", loss.message, .warning)
+    }
+}

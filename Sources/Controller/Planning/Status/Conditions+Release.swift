@@ -1,0 +1,31 @@
+internal import Domain
+internal import Resources
+internal import Runtimes
+
+extension Conditions {
+    /// There only while members run a release of etcd that may lose entries. The cluster is well all the same, so it is True.
+    func updateAdvised() -> Condition? {
+        Draft.entryLoss(self.status.members).map { self.make(Draft.updateAdvised, .true, "EtcdMayLoseEntries", $0) }
+    }
+}
+
+extension Draft {
+    fileprivate static let updateAdvised = "UpdateAdvised"
+
+    /// Warns once of a release that may lose entries; the condition stays.
+    mutating func reportRelease(_ members: [MemberStatus]) {
+        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.updateAdvised }
+        guard !isKnown, let words = Self.entryLoss(members) else { return }
+        self.event("EtcdMayLoseEntries", words, .warning)
+    }
+
+    /// What is to be said of members whose release may lose entries; nil where there is none.
+    fileprivate static func entryLoss(_ members: [MemberStatus]) -> String? {
+        let affected = members.filter { $0.engine == EngineType.etcd.rawValue && EtcdRelease.mayLoseEntries($0.version) }
+        guard !affected.isEmpty else { return nil }
+        let versions = Set(affected.map(\.version)).sorted().joined(separator: " and ")
+        return "Members run etcd \(versions). Releases 3.5.0 to 3.5.2 can lose entries when they are killed under load. "
+            + "Install 3.5.3 or later and name it in spec.engine.version, or use type Native. Until then members compare their "
+            + "data with the others' when they start again."
+    }
+}

@@ -1,0 +1,26 @@
+internal import Resources
+
+extension Conditions {
+    /// `Ready`, and `Reconciling` or `Stalled` while it is not True: what kstatus reads, and with it Helm and Flux.
+    ///
+    /// A cluster is ready when it serves and is as its spec says. Backups have their own condition.
+    func summary(of details: [Condition]) -> [Condition] {
+        func find(_ type: String) -> Condition? { details.first { $0.type == type } }
+        guard let available = find("Available"), let progressing = find("Progressing") else { return [] }
+        func notReady(_ cause: Condition, isStalled: Bool) -> [Condition] {
+            [
+                self.make("Ready", cause.status == .unknown ? .unknown : .false, cause.reason, cause.message),
+                self.make(isStalled ? "Stalled" : "Reconciling", .true, cause.reason, cause.message),
+            ]
+        }
+        if let synced = find("Synced"), synced.reason == "SpecRefused" { return notReady(synced, isStalled: true) }
+        let isSettled = progressing.reason == "AsSpecified"
+        let needsPerson = progressing.status == .false && !isSettled
+        if available.status != .true {
+            return notReady(available, isStalled: needsPerson || self.status.alarms.contains(.corrupt))
+        }
+        guard isSettled else { return notReady(progressing, isStalled: needsPerson) }
+        if let restarting = find("Restarting") { return notReady(restarting, isStalled: false) }
+        return [self.make("Ready", .true, "AsSpecified", "The cluster serves, and is as its spec says.")]
+    }
+}

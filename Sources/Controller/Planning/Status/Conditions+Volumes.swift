@@ -1,0 +1,81 @@
+internal import Backups
+internal import ClusterState
+internal import Resources
+internal import Runtimes
+
+// What there is to say of members' claims and their storage classes, in pods.
+
+extension Conditions {
+    /// There only while a storage class is such that people regret it. The cluster is well all the same, so it is True.
+    func storageAdvised() -> Condition? {
+        guard self.draft.knowsStorageClasses else {
+            // A class treats volumes alike for as long as it is there.
+            return self.draft.isInPods ? self.draft.knownStorageAdvice : nil
+        }
+        return self.draft.storageAdvice.map { self.make(Draft.storageAdvised, .true, $0.reason, $0.message) }
+    }
+}
+
+extension Draft {
+    fileprivate static let storageAdvised = "StorageAdvised"
+
+    fileprivate var knowsStorageClasses: Bool { self.input.observed.volumes?.classes != nil }
+    fileprivate var knownStorageAdvice: Condition? {
+        self.cluster.status.conditions.first { $0.type == Self.storageAdvised }
+    }
+
+    /// Why backups would be lost with the operator's pod; nil if they would not.
+    var ephemeralStore: String? {
+        guard case .directory(let path) = Places(self.cluster).backups,
+            self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
+        else { return nil }
+        return "\(path) is not on a persistent volume of the operator, and is lost with its pod"
+    }
+
+    /// Why claims do not have the size that the spec wants.
+    var sizeRefusal: (reason: String, until: String)? { self.refusal(of: .size) }
+
+    /// What the first claim waits for, and which others do.
+    private func refusal(of wish: WaitingClaim.Wish) -> (reason: String, until: String)? {
+        let claims = (self.input.observed.volumes?.waiting ?? []).filter { $0.wish == wish }
+        guard let first = claims.first else { return nil }
+        let others = claims.dropFirst().map(\.name).joined(separator: ", ")
+        return (others.isEmpty ? first.reason : "\(first.reason) (also \(others))", first.remedy)
+    }
+
+    /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
+    mutating func reportVolumes() {
+        for wish in WaitingClaim.Wish.allCases {
+            guard let refusal = self.refusal(of: wish) else { continue }
+            if !self.cluster.status.blocked.contains(where: { $0.action == wish.rawValue }) {
+                self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
+            }
+            self.block(wish.rawValue, refusal.reason, until: refusal.until)
+        }
+        if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
+            self.event(advice.reason, advice.message, .warning)
+        }
+    }
+
+    /// What is to be said of the claims' storage classes; nil where there is nothing.
+    fileprivate var storageAdvice: (reason: String, message: String)? {
+        let classes = self.input.observed.volumes?.classes ?? []
+        if self.spec.deletionPolicy == .retain, let found = classes.first(where: \.deletesVolumes) {
+            return (
+                "VolumesGoWithClaims",
+                "deletionPolicy Retain keeps claims when the cluster is deleted. Whoever deletes a claim or the namespace "
+                    + "deletes the data too, since the storage class \(found.name) has reclaimPolicy Delete. To keep volumes "
+                    + "even then: kubectl patch pv NAME -p '{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}}'"
+            )
+        }
+        if self.spec.replicas > 1, let found = classes.first(where: \.ignoresZones) {
+            return (
+                "VolumesIgnoreZones",
+                "The storage class \(found.name) has volumeBindingMode Immediate: volumes are made in any zone before pods "
+                    + "have nodes, so members may share a zone or find no node. A class with WaitForFirstConsumer avoids that; "
+                    + "name it in spec.runtime.kubernetes.storage.class, and members added later use it."
+            )
+        }
+        return nil
+    }
+}

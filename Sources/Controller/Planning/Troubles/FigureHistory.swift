@@ -1,0 +1,93 @@
+public import ClusterState
+internal import Platform
+
+/// What a member's figures were: dense for the last minutes, thinner with age, for a day.
+public struct FigureHistory: Sendable, Hashable {
+    /// How many are kept.
+    public static let capacity = 60
+    /// How far back they reach.
+    public static let span: Duration = .seconds(24 * 3600)
+    /// For how long all are kept that come.
+    public static let denseSpan: Duration = .seconds(300)
+    /// For how long distributions are kept. They are most of what a sample takes, and thousands of clusters have histories.
+    public static let distributionSpan: Duration = .seconds(600)
+    /// The least time between two. The same figures may come in several turns, with times that differ by a breath.
+    static let pause: Duration = .seconds(10)
+
+    /// Oldest first, each with a later time than the one before.
+    public private(set) var samples: [MemberFigures] = []
+
+    public init() {}
+
+    /// Of samples in any order.
+    public init(_ samples: some Sequence<MemberFigures>) {
+        for sample in samples.sorted(by: { $0.time < $1.time }) { self.add(sample) }
+    }
+
+    public var latest: MemberFigures? { self.samples.last }
+
+    /// Adds figures, and gives up others where there are too many. Those that are not newer than the latest are known already.
+    public mutating func add(_ figures: MemberFigures) {
+        let now = figures.time
+        if let latest = self.latest, now - latest.time < Self.pause { return }
+        self.samples.append(figures)
+        while self.samples.count > 2, now - self.samples[1].time >= Self.span { self.samples.removeFirst() }
+        for index in self.samples.indices {
+            guard now - self.samples[index].time > Self.distributionSpan else { break }
+            self.samples[index].forgetDistributions()
+        }
+        if self.samples.count > Self.capacity { self.thin(now) }
+    }
+
+    /// Gives up the sample that leaves the smallest gap, as a share of its age.
+    private mutating func thin(_ now: Timestamp) {
+        var (spared, least) = (1, Double.infinity)
+        for index in 1..<(self.samples.count - 1) {
+            let age = now - self.samples[index].time
+            guard age > Self.denseSpan else { break }
+            let gap = (self.samples[index + 1].time - self.samples[index - 1].time).inSeconds / age.inSeconds
+            if gap < least { (spared, least) = (index, gap) }
+        }
+        self.samples.remove(at: spared)
+    }
+
+    /// Moves all times, as when the clock was set.
+    mutating func shift(by jump: Duration) {
+        for index in self.samples.indices { self.samples[index].time = self.samples[index].time + jump }
+    }
+
+    // MARK: Reading
+
+    /// The newest that have a figure and are at least so much older than the latest that have it; nil where there are none.
+    public func sample<Value>(with figure: KeyPath<MemberFigures, Value?>, before age: Duration) -> MemberFigures? {
+        let known = self.samples.lazy.filter { $0[keyPath: figure] != nil }
+        guard let latest = known.last else { return nil }
+        return known.last { latest.time - $0.time >= age }
+    }
+
+    /// What was counted in the time before the latest figures; nil where that is not known, as after a restart.
+    /// - Parameter age: How long before, at least; up to ``distributionSpan``.
+    public func distribution(_ figure: KeyPath<MemberFigures, Distribution?>, over age: Duration) -> Distribution? {
+        guard let now = self.sample(with: figure, before: .zero)?[keyPath: figure],
+            let then = self.sample(with: figure, before: age)?[keyPath: figure]
+        else { return nil }
+        return now.since(then)
+    }
+
+    /// How much a counter rose in the time before the latest figures; nil where that is not known, as after a restart.
+    /// - Parameter age: How long before, at least.
+    public func increase(_ figure: KeyPath<MemberFigures, Double?>, over age: Duration) -> Double? {
+        guard let now = self.sample(with: figure, before: .zero)?[keyPath: figure],
+            let then = self.sample(with: figure, before: age)?[keyPath: figure], now >= then
+        else { return nil }
+        return now - then
+    }
+}
+
+extension MemberFigures {
+    fileprivate mutating func forgetDistributions() {
+        self.logSyncs = nil
+        self.backendCommits = nil
+        if !self.roundTrips.isEmpty { self.roundTrips = [:] }
+    }
+}

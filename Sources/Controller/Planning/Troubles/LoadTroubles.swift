@@ -1,0 +1,142 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+// Too many elections, and members that do not keep up.
+
+extension TroubleKind {
+    static let leaderUnstable = TroubleKind(
+        "LeaderUnstable", "The cluster elects a leader again and again, and takes no writes meanwhile.",
+        advice: "Mend SlowLog, SlowNetwork or Overloaded where one of them is True; else look at members' logs for why they "
+            + "lose their leader.",
+        read: { history in history.leaderChanges(over: .seconds(900)) },
+        judge: { view in
+            guard let worst = view.values.worst, worst.value >= (view.wasTrue ? 2 : TroubleInput.mostElections) else {
+                return nil
+            }
+            // Those tell of the elections that they cause.
+            if Self.causes.contains(where: { $0.detect(view.input) != nil }) || Self.overloaded.detect(view.input) != nil {
+                return nil
+            }
+            return FoundTrouble(
+                reason: "FrequentElections",
+                message: "The leader changed \(FigureText.whole(worst.value)) times within 15 minutes, and neither disks nor "
+                    + "the network are slow: members lack CPU, or are restarted. See what they say: quorate logs "
+                    + view.input.cluster.metadata.name,
+                members: [], value: worst.value)
+        })
+
+    static let overloaded = TroubleKind(
+        "Overloaded", "Members do not keep up with what clients ask of them.",
+        advice: "Give members more CPU, or let clients ask for less: shorter ranges, fewer writes, fewer watches of the "
+            + "same keys.",
+        read: { history in
+            let readings = Strain.all.map { $0.read(history) }
+            return readings.first(where: \.isHeld) ?? readings.first { $0 == .early } ?? .missing
+        },
+        judge: { view in
+            var found: FoundTrouble?
+            for strain in Strain.all where found == nil {
+                let strained = view.values(strain.read).filter { $0.value >= strain.limit * view.margin }
+                guard let worst = strained.worst else { continue }
+                found = FoundTrouble(
+                    reason: strain.reason, message: strain.message(worst.member, FigureText.whole(worst.value)),
+                    members: strained.names, value: worst.value)
+            }
+            guard let found else { return nil }
+            // Then it is told of by what causes it.
+            if Self.causes.contains(where: { $0.detect(view.input) != nil }) { return nil }
+            guard found.reason == Strain.failedProposals else { return found.withElections(view.input) }
+            // Writes fail while there is no leader, whatever clients ask for.
+            let isLeaderless = view.input.elections >= TroubleInput.mostElections || view.input.lacksQuorum
+            return isLeaderless && !view.wasTrue ? nil : found
+        })
+
+    /// What makes members lose their leader, or fall behind.
+    private static let causes: [TroubleKind] = [.slowLog, .slowNetwork, .slowCommits]
+}
+
+/// A sign that a member does not keep up.
+private struct Strain: Sendable {
+    var reason: String
+    /// In a minute, but for what waits.
+    var limit: Double
+    var read: @Sendable (FigureHistory) -> Reading
+    var message: @Sendable (_ member: String, _ count: String) -> String
+
+    static let failedProposals = "FailedProposals"
+
+    static let all = [
+        // One a second. A few are late on every busy machine, and followers wait for ten.
+        Strain(
+            reason: "LateHeartbeats", limit: 60, read: { history in history.rate { $0.lateHeartbeats } },
+            message: {
+                "\($0) sent \($1) heartbeats a minute too late, though its disk is quick: it lacks CPU. See what takes it, "
+                    + "with top on its machine, and give members more"
+            }),
+        // Five a second, as in etcd's own alert.
+        Strain(
+            reason: Self.failedProposals, limit: 300, read: { history in history.rate { $0.failedProposals } },
+            message: {
+                "\($1) writes a minute fail on \($0): more come than the cluster can take. Let clients write less at once, and "
+                    + "see the member's log"
+            }),
+        Strain(
+            reason: "PendingProposals", limit: 1000, read: { history in history.level { $0.pendingProposals } },
+            message: {
+                "\($1) writes wait on \($0) all the time: more come than the cluster can take. Let clients write less at once, "
+                    + "or give members more CPU and quicker disks"
+            }),
+        Strain(
+            reason: "SlowApplies", limit: 30, read: { history in history.rate { $0.slowApplies } },
+            message: {
+                "\($1) requests a minute take \($0) longer than 100 ms to apply: large ranges and transactions, or a lack of "
+                    + "CPU, do that. Its log names the requests; let clients read in pages"
+            }),
+    ]
+}
+
+extension TroubleInput {
+    /// Four within 15 minutes, as in etcd's own alert; fewer are no accident either while they go on.
+    static let mostElections = 4.0
+
+    /// How often the leader changed within 15 minutes.
+    var elections: Double {
+        let counts = self.current.map { _, history -> Double in
+            if case .held(_, let high) = history.leaderChanges(over: .seconds(900)) { high } else { 0 }
+        }
+        return counts.max() ?? 0
+    }
+
+    /// Whether there is no quorum, or was none a few minutes ago.
+    fileprivate var lacksQuorum: Bool {
+        guard let quorate = self.cluster.status.conditions.first(where: { $0.type == "Quorate" }) else { return false }
+        return quorate.status != .true || self.now - quorate.lastTransitionTime < .seconds(300)
+    }
+}
+
+extension FoundTrouble {
+    /// The same with what it does to the cluster, where it makes it lose its leader.
+    func withElections(_ input: TroubleInput) -> FoundTrouble {
+        let elections = input.elections
+        guard elections >= TroubleInput.mostElections else { return self }
+        var found = self
+        found.message =
+            "The leader changed \(FigureText.whole(elections)) times within 15 minutes, most likely for this: \(self.message)"
+        return found
+    }
+}
+
+extension FigureHistory {
+    /// How often a member saw the leader change. The first leader after its start is none that changed.
+    fileprivate func leaderChanges(over span: Duration) -> Reading {
+        let known = self.known(\.leaderChanges)
+        guard let last = known.last else { return .missing }
+        guard known.count > 1 else { return .early }
+        var changes = 0.0
+        for (before, after) in zip(known, known.dropFirst()) where last.time - before.time <= span {
+            changes += max(0, after.value - max(1, before.value))
+        }
+        return .held(low: changes, high: changes)
+    }
+}

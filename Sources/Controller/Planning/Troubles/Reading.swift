@@ -1,0 +1,138 @@
+internal import ClusterState
+internal import Platform
+
+/// A figure of one member over the last minutes.
+enum Reading: Hashable {
+    /// The member does not have it.
+    case missing
+    /// It has it for too short a time, as after a restart.
+    case early
+    /// The least and the most that it was.
+    case held(low: Double, high: Double)
+
+    var isHeld: Bool {
+        if case .held = self { true } else { false }
+    }
+}
+
+extension FigureHistory {
+    /// The last minute is compared with the two before it: what is in both has held.
+    private static let recent: Duration = .seconds(60)
+    private static let readingSpan: Duration = .seconds(180)
+    /// With fewer there is nothing to tell.
+    private static let leastCount = 5.0
+    /// So few that are slow are an accident, though each is the slowest hundredth of a hundred.
+    private static let accidents = 2.0
+
+    /// The 99th percentile of what took a time, in seconds; 0 while there was too little of it.
+    /// - Parameter isSmooth: Whether each value is a mean already. Then there are few, and one pause of a process shows in
+    ///   several: more than a quarter of them must be slow, and of a few more than half.
+    func percentile(_ figure: (MemberFigures) -> Distribution?, isSmooth: Bool = false) -> Reading {
+        guard let points = self.points(figure) else { return .missing }
+        guard let middle = points.middle, let first = points.first, let recent = points.last.since(middle),
+            let earlier = middle.since(first)
+        else { return .early }
+        let times = [recent, earlier].map { part in
+            if isSmooth {
+                let passing = (part.count / (part.count < 12 ? 2 : 4)).rounded(.down)
+                return part.without(slowest: passing).quantile(0.99) ?? 0
+            }
+            return part.count < Self.leastCount ? 0 : part.without(slowest: Self.accidents).quantile(0.99) ?? 0
+        }
+        return .held(low: min(times[0], times[1]), high: max(times[0], times[1]))
+    }
+
+    /// How much a counter rises in a minute.
+    func rate(_ figure: (MemberFigures) -> Double?) -> Reading {
+        guard let points = self.points({ sample in figure(sample).map { (time: sample.time, count: $0) } }) else {
+            return .missing
+        }
+        guard let middle = points.middle, let first = points.first, points.last.count >= middle.count,
+            middle.count >= first.count
+        else { return .early }
+        let recent = (points.last.count - middle.count) / (points.last.time - middle.time).inSeconds * 60
+        let earlier = (middle.count - first.count) / max(1, (middle.time - first.time).inSeconds) * 60
+        return .held(low: min(recent, earlier), high: max(recent, earlier))
+    }
+
+    /// What rises and falls.
+    func level(_ figure: (MemberFigures) -> Double?) -> Reading {
+        let known = self.known(figure)
+        guard let last = known.last else { return .missing }
+        guard let begin = known.lastIndex(where: { last.time - $0.time >= Self.readingSpan }) else { return .early }
+        let values = known[begin...].map(\.value)
+        return .held(low: values.min() ?? last.value, high: values.max() ?? last.value)
+    }
+
+    /// A figure with its times, oldest first; nothing where the member tells it no longer.
+    func known(_ figure: (MemberFigures) -> Double?) -> [(time: Timestamp, value: Double)] {
+        let known = self.samples.compactMap { sample in figure(sample).map { (time: sample.time, value: $0) } }
+        return known.last.map { self.isRecent($0.time) } ?? false ? known : []
+    }
+
+    /// A machine tells of the disk though the member is silent. What the member told before says nothing of it then.
+    private func isRecent(_ time: Timestamp) -> Bool {
+        self.latest.map { $0.time - time < TroubleInput.patience } ?? false
+    }
+
+    /// A figure as it is, as it was a minute ago, and as it was when the readings begin.
+    private func points<Value>(
+        _ figure: (MemberFigures) -> Value?
+    ) -> (last: Value, middle: Value?, first: Value?)? {
+        var points: (time: Timestamp, last: Value, middle: Value?)?
+        for sample in self.samples.reversed() {
+            guard let value = figure(sample) else { continue }
+            guard let known = points else {
+                guard self.isRecent(sample.time) else { return nil }
+                points = (sample.time, value, nil)
+                continue
+            }
+            let age = known.time - sample.time
+            if age >= Self.readingSpan { return (known.last, known.middle ?? value, value) }
+            if age >= Self.recent, known.middle == nil { points?.middle = value }
+        }
+        return points.map { ($0.last, $0.middle, nil) }
+    }
+}
+
+/// Figures as messages have them.
+enum FigureText {
+    /// `0.4 ms`, `180 ms`, `1.5 s`
+    static func time(_ seconds: Double) -> String {
+        seconds < 1 ? "\(Self.number(seconds * 1000)) ms" : "\(Self.number(seconds)) s"
+    }
+
+    /// `512 KiB`, `1.5 GiB`
+    static func bytes(_ count: Double) -> String {
+        var (value, unit) = (count / 1024, 0)
+        let units = ["KiB", "MiB", "GiB", "TiB"]
+        while value >= 1023.5, unit < units.count - 1 { (value, unit) = (value / 1024, unit + 1) }
+        return "\(Self.number(value)) \(units[unit])"
+    }
+
+    /// `40 minutes`, `7 hours`, `3 days`
+    static func span(_ seconds: Double) -> String {
+        let (minutes, hours) = (seconds / 60, seconds / 3600)
+        if minutes < 1.5 { return "a minute" }
+        if minutes < 100 { return "\(Self.whole(minutes)) minutes" }
+        return hours < 48 ? "\(Self.whole(hours)) hours" : "\(Self.whole(hours / 24)) days"
+    }
+
+    static func percent(_ share: Double) -> String { "\(Self.whole(share * 100)) %" }
+
+    /// With one decimal place below 10.
+    static func number(_ value: Double) -> String {
+        let tenths = (value * 10).rounded() / 10
+        return tenths >= 10 || tenths == tenths.rounded() ? Self.whole(value) : String(tenths)
+    }
+
+    static func whole(_ value: Double) -> String {
+        value.isFinite ? String(Int64(min(max(value.rounded(), -0x1p62), 0x1p62))) : "very many"
+    }
+
+    /// `orders-1`, `orders-1 and orders-2`, `orders-1, orders-2 and orders-3`
+    static func list(_ names: [String]) -> String {
+        guard let last = names.last, names.count > 1 else { return names.first ?? "" }
+        return "\(names.dropLast().joined(separator: ", ")) and \(last)"
+    }
+}

@@ -1,0 +1,189 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+// What runs full, and when that will be.
+
+extension TroubleKind {
+    static let largeDatabase = TroubleKind(
+        "LargeDatabase", "The database comes close to its quota; at the quota the cluster refuses writes.",
+        advice: "Remove keys that nobody needs, compact and defragment, or raise the quota.",
+        read: { history in history.level { $0.quotaShare } },
+        judge: { view in
+            let (name, now) = (view.input.cluster.metadata.name, view.input.now)
+            // Then the database is full, and that is told.
+            if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
+            let next = "Remove keys that nobody needs, or raise spec.storage.quota. quorate describe ec \(name) shows the sizes"
+            let fragmented = Self.fragmented.detect(view.input)?.members ?? []
+            // As in etcd's own alert.
+            let near = view.values.filter { $0.value >= (view.wasTrue ? 0.9 : 0.95) && !fragmented.contains($0.member) }
+            if let worst = near.worst {
+                return FoundTrouble(
+                    reason: "QuotaNear",
+                    message: "The database of \(worst.member) has \(FigureText.percent(worst.value)) of its quota; at the "
+                        + "quota the cluster refuses writes. \(next)",
+                    members: [worst.member], value: worst.value)
+            }
+            return view.forecast({ $0.databaseBytes }, end: { $0.quotaBytes }, besides: fragmented) { member, growth, end in
+                FoundTrouble(
+                    reason: "QuotaForecast",
+                    message: "The database of \(member) grows by \(FigureText.bytes(growth)) an hour, and reaches its quota in "
+                        + "\(FigureText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
+                    members: [member], value: end)
+            }
+        })
+
+    static let fragmented = TroubleKind(
+        "Fragmented", "More than half of a member's database is free pages, which count towards its quota.",
+        advice: "Defragment the members one after another: a schedule in spec.maintenance does so.",
+        read: { history in history.level { $0.freeShare } },
+        judge: { view in
+            let free = view.values.filter { $0.value >= (view.wasTrue ? 0.4 : 0.5) }
+            guard let worst = free.worst else { return nil }
+            let latest = view.input.histories[worst.member]?.latest
+            let bytes = (latest?.databaseBytes ?? 0) - (latest?.databaseBytesInUse ?? 0)
+            let next =
+                switch view.input.cluster.spec.maintenance.defragmentation {
+                case nil:
+                    "Nothing defragments members: set spec.maintenance.defragmentation, or do it by hand, one member at a "
+                        + "time: etcdctl defrag"
+                case let spec? where spec.schedule != nil:
+                    "It is defragmented when spec.maintenance.defragmentation.schedule says so"
+                case _?:
+                    "It is defragmented by spec.maintenance.defragmentation once every member is healthy; a lower "
+                        + "minFragmentation or minReclaim there does so earlier"
+                }
+            // They count towards it, and nothing else has to be done about it.
+            let share = latest?.quotaShare ?? 0
+            let isNear = share >= 0.8
+            let quota = isNear ? "The file has \(FigureText.percent(share)) of its quota; at that writes are refused. " : ""
+            return FoundTrouble(
+                reason: "FreePages",
+                message:
+                    "\(FigureText.percent(worst.value)) of the database of \(worst.member) are free pages "
+                    + "(\(FigureText.bytes(bytes))), as is usual after many deleted keys were compacted. \(quota)\(next)",
+                members: free.names, value: worst.value)
+        })
+
+    static let diskFilling = TroubleKind(
+        "DiskFilling", "The volume that a member's data is on runs full; a member without space stops.",
+        advice: "Remove other files from the volume, or make it larger.",
+        read: { history in history.level { $0.diskFreeBytes } },
+        judge: { view in
+            let next = "Remove other files from the volume, or make it larger. See what takes the space: du -x"
+            let full = view.input.current.filter { view.isFull($0.history.latest) }
+            if let least = full.min(by: { $0.history.free < $1.history.free }), view.values.names.contains(least.member) {
+                return FoundTrouble(
+                    reason: "LittleSpace",
+                    message: "The volume of \(least.member) has \(FigureText.bytes(least.history.free)) left. A member without "
+                        + "space stops. \(next)",
+                    members: full.map(\.member), value: least.history.free)
+            }
+            return view.forecast({ $0.diskUsedBytes }, end: { $0.diskBytes }) { member, growth, end in
+                FoundTrouble(
+                    reason: "SpaceForecast",
+                    message: "The volume of \(member) fills by \(FigureText.bytes(growth)) an hour, and is full in "
+                        + "\(FigureText.span(end)), at \(view.input.now + .seconds(Int64(end))). \(next)",
+                    members: [member], value: end)
+            }
+        })
+
+    static let logGrowing = TroubleKind(
+        "LogGrowing", "A member's log is much larger than it should be: a restart takes long, and the volume fills.",
+        advice: "Lower the snapshot count where values are large; else look at the member's log for why old segments stay.",
+        read: { history in history.level { $0.logBytes } },
+        judge: { view in
+            // etcd keeps five segments of 64 MiB, and those that its last snapshot needs.
+            let large = view.values.filter { $0.value >= 0x1p30 * view.margin }
+            guard let worst = large.worst else { return nil }
+            let count = view.input.cluster.spec.options.snapshotCount
+            return FoundTrouble(
+                reason: "LargeLog",
+                message: "The log of \(worst.member) has \(FigureText.bytes(worst.value)); about 320 MiB are usual. Members "
+                    + "keep what came after their last snapshot, which they make every \(count) entries: with large values "
+                    + "that is much. Lower spec.options.snapshotCount, or see why old segments stay: quorate logs "
+                    + view.input.cluster.metadata.name,
+                members: large.names, value: worst.value)
+        })
+}
+
+extension MemberFigures {
+    fileprivate var quotaShare: Double? {
+        guard let bytes = self.databaseBytes, let quota = self.quotaBytes, quota > 0 else { return nil }
+        return bytes / quota
+    }
+
+    /// The share of the database that is free; 0 where that is so little that it is not worth a defragmentation.
+    fileprivate var freeShare: Double? {
+        guard let bytes = self.databaseBytes, let used = self.databaseBytesInUse, bytes > 0 else { return nil }
+        return bytes - used < Double(100 << 20) ? 0 : (bytes - used) / bytes
+    }
+
+    fileprivate var diskUsedBytes: Double? {
+        guard let size = self.diskBytes, let free = self.diskFreeBytes else { return nil }
+        return max(0, size - free)
+    }
+}
+
+extension FigureHistory {
+    fileprivate var free: Double { self.latest?.diskFreeBytes ?? .infinity }
+}
+
+extension TroubleView {
+    /// On a large volume a small share is still much.
+    fileprivate func isFull(_ figures: MemberFigures?) -> Bool {
+        guard let free = figures?.diskFreeBytes, let size = figures?.diskBytes, size > 0 else { return false }
+        let ease = self.wasTrue ? 1.4 : 1
+        return free < 0.05 * size * ease && free < Double(10 << 30) * ease
+    }
+
+    /// Finds the member that first comes to an end within a day, at the rate of the last hours. Who looks back for a short time
+    /// looks ahead for a short time: a load that lasts minutes says nothing of tomorrow.
+    /// - Parameters:
+    ///   - used: What grows.
+    ///   - end: What it must not reach.
+    ///   - others: Members that are not looked at.
+    ///   - words: Of the member, the growth in an hour, and the seconds that are left.
+    fileprivate func forecast(
+        _ used: (MemberFigures) -> Double?, end: (MemberFigures) -> Double?, besides others: [String] = [],
+        _ words: (String, Double, Double) -> FoundTrouble
+    ) -> FoundTrouble? {
+        var first: (member: String, growth: Double, left: Double)?
+        for (member, history) in self.input.current where !others.contains(member) {
+            guard let latest = history.latest, let now = used(latest), let limit = end(latest) else { continue }
+            for growth in history.growths(used) where growth.rate > 0 {
+                let left = max(0, limit - now) / growth.rate
+                let horizon = min(24 * 3600, growth.span * 4) * (self.wasTrue ? 1.5 : 1)
+                if left <= horizon, left < first?.left ?? .infinity { first = (member, growth.rate * 3600, left) }
+            }
+        }
+        return first.map { words($0.member, $0.growth, $0.left) }
+    }
+}
+
+extension FigureHistory {
+    /// What growth is looked for in, in seconds.
+    private static let growthSpans: [Double] = [1200, 3600, 14_400]
+
+    /// How much a figure grows in a second, over each span up to now: in every quarter of it. So neither a leap, as a restore
+    /// makes, nor what has ended says anything of what comes.
+    fileprivate func growths(_ figure: (MemberFigures) -> Double?) -> [(rate: Double, span: Double)] {
+        let all = self.known(figure)
+        guard let last = all.last else { return [] }
+        return Self.growthSpans.compactMap { most in
+            let known = all.drop { (last.time - $0.time).inSeconds > most }
+            guard let first = known.first, last.time - first.time >= .seconds(600) else { return nil }
+            let span = (last.time - first.time).inSeconds
+            var (rate, begin) = (Double.infinity, first)
+            for quarter in 1...4 {
+                let age = span * Double(4 - quarter) / 4
+                guard let end = known.last(where: { (last.time - $0.time).inSeconds >= age }), end.time > begin.time else {
+                    return nil
+                }
+                rate = min(rate, (end.value - begin.value) / (end.time - begin.time).inSeconds)
+                begin = end
+            }
+            return (rate, span)
+        }
+    }
+}

@@ -1,0 +1,96 @@
+public import Platform
+internal import YAML
+
+/// How far `spec.bootstrap.adopt` has come, from its approval on.
+public struct AdoptionStatus: Sendable, Hashable {
+    /// What the spec said when it was approved. Members of ours are taken back by it where the spec says nothing any more.
+    public var source: AdoptSpec
+    /// The members that the cluster had, in the order of their ids.
+    public var members: [FormerMember] = []
+    /// The ids of all members, as the controller last left them: whatever else is listed is somebody else's work.
+    public var listed: [String] = []
+    /// Addresses that were connected to old members and to no new one when that was last looked for.
+    public var clientsLeft: [String] = []
+    /// When the last member of the old cluster was gone.
+    public var completedAt: Timestamp?
+    /// When members of ours had left again, because the spec wanted no adoption any more.
+    public var withdrawnAt: Timestamp?
+
+    public init(source: AdoptSpec) {
+        self.source = source
+    }
+}
+
+/// A member that an adopted cluster had, and what it takes to bring it back.
+public struct FormerMember: Sendable, Hashable {
+    /// Hexadecimal.
+    public var id: String
+    /// Its name in etcd; empty where it never started.
+    public var name: String
+    public var peerURLs: [String]
+    /// Addresses that were connected to its client port when that was last looked for.
+    public var clients: [String] = []
+    /// When it was seen to be no member any more.
+    public var removedAt: Timestamp?
+
+    public init(id: String, name: String, peerURLs: [String]) {
+        self.id = id
+        self.name = name
+        self.peerURLs = peerURLs
+    }
+
+    /// The command by which the cluster takes it back, for a shell.
+    public var returnCommand: String {
+        let name = self.name.isEmpty ? "member-\(self.id)" : self.name
+        return "etcdctl member add \(Self.quoted(name)) --peer-urls=\(Self.quoted(self.peerURLs.joined(separator: ",")))"
+    }
+
+    /// Names and URLs come from another cluster, and may be anything.
+    private static func quoted(_ text: String) -> String {
+        let isPlain = text.utf8.allSatisfy { byte in
+            (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
+                || "-_.:/,".utf8.contains(byte)
+        }
+        guard !isPlain || text.hasPrefix("-") else { return text }
+        return "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+    }
+}
+
+extension EtcdCluster {
+    /// The running cluster that this one is to take the place of; nil where there is none, or where it has.
+    public var adoptee: AdoptSpec? {
+        let wanted = self.spec.bootstrap?.adopt
+        guard let adoption = self.status.adoption else { return self.status.clusterID == nil ? wanted : nil }
+        if adoption.withdrawnAt != nil { return wanted }
+        return adoption.completedAt == nil ? wanted ?? adoption.source : nil
+    }
+}
+
+extension AdoptionStatus: Fielded {
+    package static var blank: AdoptionStatus { AdoptionStatus(source: AdoptSpec()) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("source", &self.source, .object, "What spec.bootstrap.adopt said when it was approved.", .required)
+        list.field("members", &self.members, .list(of: .object), "The members that the adopted cluster had.")
+        list.field("listed", &self.listed, .list(of: .text), "The ids of all members, as the controller last left them.")
+        list.field(
+            "clientsLeft", &self.clientsLeft, .list(of: .text), "Addresses of clients that are connected to old members alone.",
+            isOmitted: self.clientsLeft.isEmpty)
+        list.field("completedAt", &self.completedAt, .timestamp, "When the last member of the adopted cluster was removed.")
+        list.field("withdrawnAt", &self.withdrawnAt, .timestamp, "When the new members had left the cluster again.")
+    }
+}
+
+extension FormerMember: Fielded {
+    package static var blank: FormerMember { FormerMember(id: "", name: "", peerURLs: []) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("id", &self.id, .text, "The member's id in etcd, hexadecimal.", .required)
+        list.field("name", &self.name, .text, "The name that etcd lists it by; empty where it never started.")
+        list.field("peerURLs", &self.peerURLs, .list(of: .text), "The URLs at which other members reach it.")
+        list.field(
+            "clients", &self.clients, .list(of: .text), "Addresses that are connected to its client port.",
+            isOmitted: self.clients.isEmpty)
+        list.field("removedAt", &self.removedAt, .timestamp, "When it stopped being a member.")
+    }
+}

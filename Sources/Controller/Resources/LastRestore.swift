@@ -1,0 +1,26 @@
+internal import YAML
+
+/// What is remembered of the last restore of a cluster, to take it back.
+public struct LastRestore: Sendable, Hashable {
+    /// The restore's name, by which the data that it moved aside is found; empty where the spec asked for it.
+    public var name: String
+    /// The revision that the cluster went on from. Whatever is later was written since.
+    public var startRevision: Int64
+    /// The label of the data that was moved aside, if this restore replaced an unfinished one that had moved it.
+    public var movedAsideAs: String?
+
+    public init(name: String, startRevision: Int64) {
+        self.name = name
+        self.startRevision = startRevision
+    }
+}
+
+extension LastRestore: Fielded {
+    package static var blank: LastRestore { LastRestore(name: "", startRevision: 0) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("name", &self.name, .text, "The name of the restore; empty for spec.bootstrap.restore.")
+        list.field("startRevision", &self.startRevision, .integer, "The revision that the cluster went on from.")
+        list.field("movedAsideAs", &self.movedAsideAs, .text, "The unfinished restore that had moved the old data aside.")
+    }
+}

@@ -1,0 +1,128 @@
+internal import Domain
+public import Platform
+internal import YAML
+
+/// An object that asks for something to be done once: a snapshot or a restore. An order that has not begun when it ends is
+/// never carried out; one that has begun goes on.
+public protocol Order: Resource {
+    /// When it ends, if its owner said so.
+    var chosenEnd: Timestamp? { get }
+    /// When it was given last: asked for, shown to be approved, or approved. Nil for what was never stored.
+    var standardEnd: Timestamp? { get }
+}
+
+extension Order {
+    /// When it ends, unless it has begun; nil where nobody knows when it was given.
+    public var end: Timestamp? { self.chosenEnd ?? self.standardEnd }
+}
+
+/// What orders have in common.
+public enum Orders {
+    /// How long an order stands where nobody said.
+    public static let patience: Duration = .seconds(600)
+
+    /// Why an order failed without having been carried out, as `status.reason` says it.
+    public enum Refusal: String, Sendable, Hashable, CaseIterable {
+        /// The cluster was paused.
+        case paused = "Paused"
+        /// It had not begun in time, or nobody approved it.
+        case expired = "Expired"
+        /// The person who gave it took it back.
+        case withdrawn = "Withdrawn"
+        /// The cluster is no longer as it was when the order was given or shown.
+        case outdated = "Outdated"
+        /// The cluster was deleted.
+        case deleted = "ClusterDeleted"
+        /// There was no such cluster until the order expired.
+        case unknownCluster = "ClusterNotFound"
+    }
+
+    /// The name among those of clusters that a slip of the hand may have turned into `name`.
+    public static func nearest(_ name: String, in clusters: [String]) -> String? {
+        Resources.nearest(name, in: clusters)
+    }
+
+    /// What is said of an order for a cluster that does not exist.
+    /// - Parameter near: See ``nearest(_:in:)``.
+    public static func unknownCluster(_ name: String, near: String?) -> String {
+        "there is no cluster \(quoted(name))" + (near.map { "; did you mean \($0)?" } ?? "")
+    }
+
+    /// What an order says whose cluster did not come in time.
+    public static func waitedInVain(for name: String, until end: Timestamp?, near: String?) -> String {
+        let expired = end.map { "It expired at \($0) before it began" } ?? "Nothing was done"
+        let hint = near.map { " Did you mean \($0)?" } ?? ""
+        return "\(expired): there is no cluster \(quoted(name)).\(hint) To give the order again, give it another name."
+    }
+}
+
+extension EtcdSnapshot: Order {
+    public var chosenEnd: Timestamp? { self.spec.expires }
+    /// A scheduled one stands until it is taken: nobody would ask again.
+    public var standardEnd: Timestamp? {
+        self.isScheduled ? nil : self.metadata.creationTimestamp.map { $0 + Orders.patience }
+    }
+
+    /// Whether the controller asked for it by the cluster's schedule.
+    public var isScheduled: Bool { self.metadata.labels[Self.scheduleLabel] == "true" }
+
+    public static let scheduleLabel = "quorate.dev/schedule"
+}
+
+extension EtcdRestore: Order {
+    public var chosenEnd: Timestamp? { self.spec.expires }
+    public var standardEnd: Timestamp? {
+        self.status.expires ?? self.metadata.creationTimestamp.map { $0 + Orders.patience }
+    }
+
+    /// The name of the restore that the controller asks for itself after a loss of quorum.
+    public static func automaticName(for cluster: String, since time: Timestamp) -> String {
+        DerivedName.name(cluster, "auto-\(time.seconds)")
+    }
+
+    /// Whether the controller asked for it itself.
+    public var isAutomatic: Bool {
+        let seconds = self.metadata.name.split(separator: "-").last.flatMap { Int64($0) }
+        guard let seconds else { return false }
+        return self.metadata.name == Self.automaticName(for: self.spec.clusterRef, since: Timestamp(seconds: seconds))
+    }
+
+    /// Whether it succeeded or failed.
+    public var isOver: Bool { self.status.phase == .succeeded || self.status.phase == .failed }
+
+    /// Whether a person was shown what it would do, and has not approved it.
+    public var isPlan: Bool { !self.spec.approved && self.status.phase == .awaitingApproval }
+
+    /// The command that carries out what this plan shows, and nothing else.
+    public var approvalCommand: String { "quorate restore \(self.spec.clusterRef) --approve \(self.metadata.name)" }
+
+    /// The command that shows what the same would do now.
+    public var planCommand: String {
+        let source = self.spec.source
+        var words = ["quorate restore \(self.spec.clusterRef)"]
+        if source.isUndo { words.append("--undo") }
+        if let from = source.from { words.append("--from \(Self.quoted(from))") }
+        switch source.target {
+        case .latest: break
+        case .revision(let revision): words.append("--to-revision \(revision)")
+        case .time(let time): words.append("--to-time \(time.rfc3339)")
+        case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")
+        }
+        if source.allowsDamagedLog { words.append("--allow-damaged-log") }
+        return words.joined(separator: " ")
+    }
+
+    /// A word as a shell takes it.
+    private static func quoted(_ word: String) -> String {
+        let plain = word.utf8.allSatisfy { byte in
+            switch byte {
+            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+                UInt8(ascii: "0")...UInt8(ascii: "9"):
+                true
+            default: "/._:-+@%,=".utf8.contains(byte)
+            }
+        }
+        if plain, !word.isEmpty { return word }
+        return "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
+    }
+}

@@ -1,0 +1,85 @@
+internal import YAML
+
+extension AdoptSpec: Fielded {
+    package static var blank: AdoptSpec { AdoptSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "endpoints", &self.endpoints, .list(of: .endpoint),
+            "Client URLs of members of the running cluster; one is enough to find the others.", .required)
+        list.field(
+            "clusterID", &self.clusterID, .clusterID,
+            "The id of the running cluster, hexadecimal: approves that it is taken over. Until then it is only looked at.")
+        list.field("client", &self.client, .object, "What to show its members, where they ask for a certificate.")
+        list.field(
+            "authority", &self.authority, .object,
+            "The certificate and key of its authority: it issues the new members' certificates.")
+        list.rule(
+            "authority", message: self.authority?.caFile != nil ? "it is the authority itself: remove its caFile" : nil)
+        list.field("passwordFile", &self.passwordFile, .path, "A file with the password of its user root.")
+        self.secrets(&list)
+        list.field("inPlace", &self.inPlace, .bool, "While true, its processes and their data stay where they are.")
+        list.rule("endpoints", message: self.endpoints.isEmpty ? "name at least one client URL of the running cluster" : nil)
+    }
+
+    private mutating func secrets(_ list: inout Fields) {
+        list.field(
+            "clientSecret", &self.clientSecret, .object,
+            "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt.")
+        list.field(
+            "authoritySecret", &self.authoritySecret, .object,
+            "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key.")
+        list.field(
+            "passwordSecret", &self.passwordSecret, .object,
+            "On Kubernetes, in place of passwordFile: a Secret with the password.")
+        let pairs = [
+            ("client", self.client != nil, "clientSecret", self.clientSecret != nil),
+            ("authority", self.authority != nil, "authoritySecret", self.authoritySecret != nil),
+            ("passwordFile", self.passwordFile != nil, "passwordSecret", self.passwordSecret != nil),
+        ]
+        for (file, hasFile, secret, hasSecret) in pairs {
+            list.rule(
+                secret, file,
+                message: hasFile && hasSecret ? "give either \(file) or, on Kubernetes, \(secret)" : nil)
+        }
+    }
+}
+
+extension SecretNameSpec: Fielded {
+    package static var blank: SecretNameSpec { SecretNameSpec(name: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("name", &self.name, .objectName, "The name of a Secret in the cluster's namespace.", .required)
+    }
+}
+
+extension Format where Value == String {
+    /// The client URL of a member: a scheme, a host and a port, and nothing more.
+    static var endpoint: Format {
+        .text(schema: ["pattern": "^https?://[^/?#@ ]+:[0-9]{1,5}$"]) { text in
+            let complaint = "must be a client URL with a port, such as https://10.0.0.5:2379"
+            guard let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) else { return complaint }
+            let rest = text.dropFirst(scheme.count)
+            guard let colon = rest.lastIndex(of: ":") else { return complaint }
+            let (host, digits) = (String(rest[..<colon]), rest[rest.index(after: colon)...])
+            let isPort = (1...5).contains(digits.utf8.count) && digits.utf8.allSatisfy { (0x30...0x39).contains($0) }
+            guard isPort, let port = Int(digits), (1...65_535).contains(port) else { return complaint }
+            let isBracketed = host.hasPrefix("[") && host.hasSuffix("]")
+            let isHost = isBracketed ? isIPv6(String(host.dropFirst().dropLast())) : isIPv4(host) || isHostName(host)
+            return isHost ? nil : complaint
+        }
+    }
+
+    /// What etcd prints as a cluster's id.
+    static var clusterID: Format {
+        .text(schema: ["pattern": "^[0-9a-f]{1,16}$"]) { text in
+            let isNumber =
+                (1...16).contains(text.utf8.count)
+                && text.utf8.allSatisfy {
+                    (0x30...0x39).contains($0) || (0x61...0x66).contains($0)
+                }
+            return isNumber && UInt64(text, radix: 16) ?? 0 != 0
+                ? nil : "must be a cluster's id as etcd prints it: 1 to 16 digits, 0 to 9 and a to f"
+        }
+    }
+}

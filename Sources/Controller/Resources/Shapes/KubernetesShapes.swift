@@ -1,0 +1,114 @@
+internal import YAML
+
+extension KubernetesRuntimeSpec: Fielded {
+    package static var blank: KubernetesRuntimeSpec { KubernetesRuntimeSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "image", &self.image, .image,
+            "What pods run: an image with quorate, and with etcd where engine.type is Etcd; the controller's own when left out."
+        )
+        list.field("imagePullPolicy", &self.imagePullPolicy, .choice, "Always, IfNotPresent or Never, as of any pod.")
+        list.field("storage", &self.storage, .object, "The volume that each member has, by a claim of its own.")
+        list.field(
+            "resources", &self.resources, .part(PodSchema.resources),
+            "Processor and memory that a member's container asks for, and may take at most.")
+        list.field("affinity", &self.affinity, .part(PodSchema.affinity), Self.note(PodSchema.affinity))
+        list.field(
+            "topologySpreadConstraints", &self.topologySpreadConstraints, .part(PodSchema.topologySpreadConstraints),
+            Self.note(PodSchema.topologySpreadConstraints))
+        list.field("tolerations", &self.tolerations, .part(PodSchema.tolerations), Self.note(PodSchema.tolerations))
+        list.field(
+            "nodeSelector", &self.nodeSelector, .map(of: .labelValue, key: labelKeyComplaint),
+            "Labels that a node must have for members to run there.", isOmitted: self.nodeSelector.isEmpty)
+        list.field(
+            "imagePullSecrets", &self.imagePullSecrets, .part(PodSchema.imagePullSecrets), Self.note(PodSchema.imagePullSecrets)
+        )
+        list.field("priorityClassName", &self.priorityClassName, .objectName, "The PriorityClass of members' pods.")
+        list.field(
+            "serviceAccountName", &self.serviceAccountName, .objectName,
+            "The ServiceAccount of members' pods. Its token is not mounted.")
+        list.field(
+            "securityContext", &self.securityContext, .part(PodSchema.securityContext), Self.note(PodSchema.securityContext))
+        list.field(
+            "labels", &self.labels, .map(of: .labelValue, key: labelKeyComplaint),
+            "Labels of pods, beside the controller's own.", isOmitted: self.labels.isEmpty)
+        list.field(
+            "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
+            "Annotations of pods, beside the controller's own.", isOmitted: self.annotations.isEmpty)
+        list.field("clientService", &self.clientService, .object, "The service NAME-client, by which clients reach members.")
+        list.rule("resources", message: self.excess)
+        list.warning("resources", message: self.tinyMemory)
+    }
+
+    private static func note(_ schema: Node) -> String { schema["description"]?.string ?? "" }
+
+    /// Kubernetes would refuse each pod.
+    private var excess: String? {
+        let (requests, limits) = (self.resources?.node["requests"], self.resources?.node["limits"])
+        for entry in requests?.mapping?.entries ?? [] {
+            guard let wanted = entry.value.string, let most = limits?[entry.key]?.string,
+                let (left, right) = ResourceAmount(wanted).flatMap({ left in ResourceAmount(most).map { (left, $0) } }),
+                left > right
+            else { continue }
+            return "requests \(wanted) of \(entry.key), which is more than its limit, \(most)"
+        }
+        return nil
+    }
+
+    /// `512m` of memory is half a byte.
+    private var tinyMemory: String? {
+        for kind in ["requests", "limits"] {
+            guard let text = self.resources?.node[kind]?["memory"]?.string, let amount = ResourceAmount(text),
+                let least = ResourceAmount("16Mi"), amount.billionths > 0, amount < least
+            else { continue }
+            let meant = text.hasSuffix("m") ? ": did you mean \(text.dropLast())Mi?" : ""
+            return "\(kind) has \(text) of memory, too little for a member to start\(meant)"
+        }
+        return nil
+    }
+}
+
+extension PodStorageSpec: Fielded {
+    package static var blank: PodStorageSpec { PodStorageSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "size", &self.size, .quantity(64 << 20...Int64.max),
+            "How much a member's volume holds: its database, a copy of it while it is defragmented, and the log. It can grow.")
+        list.field(
+            "class", &self.storageClass, .storageClass, "The storage class of claims; the default one when left out.")
+    }
+}
+
+extension ClientServiceSpec: Fielded {
+    package static var blank: ClientServiceSpec { ClientServiceSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("type", &self.type, .choice, "ClusterIP, or NodePort or LoadBalancer for clients outside of Kubernetes.")
+        list.field(
+            "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
+            "Annotations of the service, such as those that load balancers want.", isOmitted: self.annotations.isEmpty)
+    }
+}
+
+extension Format where Value == String {
+    /// `registry.example.com/quorate:1.0`, or with a digest.
+    fileprivate static var image: Format {
+        .text(schema: ["minLength": 1, "maxLength": 1024, "pattern": "^[^ \\t\\n]+$"]) { text in
+            let isWord = text.utf8.allSatisfy { (0x21...0x7E).contains($0) } && (1...1024).contains(text.utf8.count)
+            return isWord ? nil : "must be the name of an image such as registry.example.com/quorate:1.0"
+        }
+    }
+
+    fileprivate static var storageClass: Format { self.name(of: "a storage class") }
+    static var objectName: Format { self.name(of: "a Kubernetes object: lower-case letters, digits, - and .") }
+
+    private static func name(of kind: String) -> Format {
+        .text(schema: ["pattern": "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$", "maxLength": 253]) { text in
+            let labels = text.split(separator: ".", omittingEmptySubsequences: false)
+            return text.utf8.count <= 253 && labels.allSatisfy { isLabel($0, isLowercase: true) }
+                ? nil : "must be the name of \(kind)"
+        }
+    }
+}

@@ -1,0 +1,123 @@
+internal import Domain
+internal import Platform
+internal import YAML
+
+extension EtcdSnapshotSpec: Fielded {
+    package static var blank: EtcdSnapshotSpec { EtcdSnapshotSpec(clusterRef: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("clusterRef", &self.clusterRef, .label, "The name of the cluster, in the same namespace.", .required)
+        list.field("expires", &self.expires, .timestamp, expiryNote)
+    }
+}
+
+/// Of `spec.expires`.
+private let expiryNote = "An order that has not begun by then fails; ten minutes after it was given when left out."
+
+extension EtcdSnapshotStatus: Fielded {
+    package static var blank: EtcdSnapshotStatus { EtcdSnapshotStatus() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("phase", &self.phase, .choice(unknown: .pending), "Pending, InProgress, Succeeded or Failed.")
+        list.field("artifact", &self.artifact, .object, "The snapshot, once it is whole.")
+        list.field("reason", &self.reason, .text, orderReasonNote, isOmitted: self.reason.isEmpty)
+        list.field("message", &self.message, .text, "What a person should know or do.")
+        list.field("completedAt", &self.completedAt, .timestamp, "When the order succeeded or failed.")
+    }
+}
+
+extension EtcdRestoreSpec: Fielded {
+    package static var blank: EtcdRestoreSpec { EtcdRestoreSpec(clusterRef: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("clusterRef", &self.clusterRef, .label, "The name of the cluster, in the same namespace.", .required)
+        self.source.fields(&list)
+        list.field(
+            "undo", &self.source.isUndo, .bool, "Bring back what the last restore moved aside; without from and target.",
+            isOmitted: !self.source.isUndo)
+        list.rule(
+            "undo", "from", "target",
+            message: self.source.isUndo && (self.source.from != nil || self.source.target != .latest)
+                ? "undo brings back all that the last restore moved aside: leave out from and target" : nil)
+        list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
+        list.field("approved", &self.approved, .bool, "Nothing is done before a person has said so.")
+        list.field("expires", &self.expires, .timestamp, expiryNote)
+    }
+}
+
+extension EtcdRestoreStatus: Fielded {
+    package static var blank: EtcdRestoreStatus { EtcdRestoreStatus() }
+
+    package mutating func fields(_ list: inout Fields) {
+        // A phase that this program does not know is an error: a restore must not begin anew by mistake.
+        list.field("phase", &self.phase, .choice, "How far the restore has come.")
+        list.field("reason", &self.reason, .text, orderReasonNote, isOmitted: self.reason.isEmpty)
+        list.field("message", &self.message, .text, "What a person should know or do.")
+        list.field(
+            "expires", &self.expires, .timestamp, "When the plan expires unless it has begun; spec.expires takes precedence.")
+        list.field("basis", &self.basis, .object, "How the cluster stood when the plan was shown.")
+        list.field("report", &self.report, .object, "What came back, and what could not.")
+        list.field("startedAt", &self.startedAt, .timestamp, "When the restore began.")
+        list.field("completedAt", &self.completedAt, .timestamp, "When the order succeeded or failed.")
+    }
+}
+
+/// Of `status.reason`.
+private let orderReasonNote = "Why it failed, one word in CamelCase: Paused, Expired, Withdrawn, Outdated and so on."
+
+extension RestoreBasis: Fielded {
+    package static var blank: RestoreBasis { RestoreBasis(clusterID: "", isQuorate: false, survivors: []) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("clusterID", &self.clusterID, .text, "The cluster that would be replaced.")
+        list.field("quorate", &self.isQuorate, .bool, "Whether the cluster had its quorum.")
+        list.field(
+            "survivors", &self.survivors, .list(of: .text), "The members whose data was there, where the cluster had no quorum."
+        )
+    }
+}
+
+extension RestoreResult: Fielded {
+    package static var blank: RestoreResult {
+        RestoreResult(artifact: nil, lastSeenRevision: 0, possiblyLost: nil, summary: "", movedAside: [])
+    }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("artifact", &self.artifact, .object, "The snapshot that it begins with, if there is one.")
+        list.field("target", &self.target, .target, "The moment that was asked for.")
+        list.field("resolved", &self.resolved, .text, "What the target means, in words.")
+        list.field("revision", &self.revision, .integer, "The revision that is brought back; 0 until it is known.")
+        list.field("writtenBy", &self.writtenBy, .timestamp, "The recovery point: that revision was written at or before it.")
+        list.field("timing", &self.timing, .list(of: .text), "When that revision was, and what proves it.")
+        list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision seen before the loss.")
+        list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")
+        list.field("summary", &self.summary, .text, "What is brought back and what may be lost, in words.")
+        list.field("movedAside", &self.movedAside, .list(of: .text), "Where the replaced data was moved to.")
+        list.field("sources", &self.sources, .list(of: .text), "What came from where, and what is lost.")
+        list.field("startRevision", &self.startRevision, .integer, "The revision that the new cluster goes on from.")
+    }
+}
+
+extension Format where Value == ClosedRange<Int64> {
+    fileprivate static var revisions: Format {
+        Format<RevisionFields>.object.mapped {
+            // The rule below was kept, or this would not be asked.
+            $0.first...max($0.first, $0.last)
+        } from: {
+            RevisionFields(first: $0.lowerBound, last: $0.upperBound)
+        }
+    }
+}
+
+private struct RevisionFields: Fielded {
+    var first: Int64 = 0
+    var last: Int64 = 0
+
+    static var blank: RevisionFields { RevisionFields() }
+
+    mutating func fields(_ list: inout Fields) {
+        list.field("first", &self.first, .integer, "The first revision that may be lost.", .required)
+        list.field("last", &self.last, .integer, "The last revision that may be lost.", .required)
+        list.rule("last", "first", message: self.first > self.last ? "last must not be before first" : nil)
+    }
+}

@@ -1,0 +1,104 @@
+internal import YAML
+
+extension S3StoreSpec: Fielded {
+    package static var blank: S3StoreSpec { S3StoreSpec(bucket: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("endpoint", &self.endpoint, .s3Endpoint, "Where the store answers, without the bucket; AWS when left out.")
+        list.field("bucket", &self.bucket, .bucket, "The bucket's name. It must exist.", .required)
+        list.field(
+            "prefix", &self.prefix, .s3Prefix,
+            "What the names of the cluster's files begin with; NAMESPACE/NAME of the cluster when left out.")
+        list.field("region", &self.region, .region, "The bucket's region; the store is asked when left out.")
+        list.field(
+            "credentialsFile", &self.credentialsFile, .path,
+            "Keys, as in ~/.aws/credentials; those of the controller's environment when left out.")
+        list.field(
+            "credentialsSecret", &self.credentialsSecret, .object,
+            "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, used in place of the operator's keys.")
+        list.rule(
+            "credentialsSecret", "credentialsFile",
+            message: self.credentialsSecret != nil && self.credentialsFile != nil
+                ? "give either credentialsSecret or credentialsFile" : nil)
+        list.field(
+            "addressing", &self.addressing, .choice,
+            "Where requests name the bucket: Path or Host; Host for AWS and Path for others when left out.")
+        list.field(
+            "caFile", &self.caFile, .path, "Authorities to trust, as PEM; those of the machine when left out.")
+        list.rule("endpoint", "bucket", message: self.bucketInEndpoint)
+        list.warning(
+            "caFile",
+            message: self.caFile != nil && self.endpoint?.hasPrefix("http://") == true
+                ? "has no effect where endpoint begins with http://" : nil)
+    }
+
+    /// Requests would name the bucket twice. A host may have the bucket's name, though: then `addressing: Path` says so.
+    private var bucketInEndpoint: String? {
+        guard let endpoint, self.addressing != .path, let scheme = endpoint.firstRange(of: "://") else { return nil }
+        let host = endpoint[scheme.upperBound...]
+        guard host.hasPrefix("\(self.bucket).") else { return nil }
+        let rest = host.dropFirst(self.bucket.count + 1)
+        return "must not begin with the bucket's name: write \(endpoint[..<scheme.upperBound])\(rest), or addressing: Path "
+            + "where the host itself is called so"
+    }
+}
+
+extension Format where Value == String {
+    /// What every store that speaks S3 takes.
+    fileprivate static var bucket: Format {
+        .text(schema: ["pattern": "^[a-z0-9][-.a-z0-9]{1,61}[a-z0-9]$"]) { text in
+            let labels = text.split(separator: ".", omittingEmptySubsequences: false)
+            let isName =
+                (3...63).contains(text.utf8.count) && labels.allSatisfy { isLabel($0, isLowercase: true) } && !isIPv4(text)
+            if isName { return nil }
+            return "must be the name of a bucket: 3 to 63 lower-case letters, digits, - and ., a letter or digit first and last"
+        }
+    }
+
+    fileprivate static var s3Prefix: Format {
+        .text(schema: ["pattern": "^([-_.A-Za-z0-9]+(/[-_.A-Za-z0-9]+)*)?$", "maxLength": 512]) { text in
+            let isPlain = text.utf8.allSatisfy { isAlphanumeric($0) || [0x2D, 0x2E, 0x2F, 0x5F].contains($0) }
+            let parts = text.split(separator: "/")
+            guard isPlain, text.utf8.count <= 512, !parts.contains("."), !parts.contains("..") else {
+                return "must be at most 512 letters, digits, -, _ and ., with / between its parts"
+            }
+            let right = parts.joined(separator: "/")
+            return right == text ? nil : "must have single / between its parts, and none at its ends: write \(quoted(right))"
+        }
+    }
+
+    fileprivate static var region: Format {
+        .text(schema: ["pattern": "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$", "maxLength": 63]) { text in
+            isLabel(text, isLowercase: true) ? nil : "must be a region such as eu-central-1"
+        }
+    }
+
+    /// `https://host:port`, or the same with `http`.
+    fileprivate static var s3Endpoint: Format {
+        .text(schema: ["pattern": "^https?://[^/?#@]+$"]) { text in
+            guard let scheme = ["https://", "http://"].first(where: { text.hasPrefix($0) }) else {
+                return text.contains("://") || !isAuthority(text[...])
+                    ? "must be an address such as https://s3.eu-central-1.amazonaws.com"
+                    : "must begin with https:// or http://: write https://\(text)"
+            }
+            let rest = text.dropFirst(scheme.utf8.count)
+            let authority = rest.prefix { !"/?#".contains($0) }
+            if authority.contains("@") { return "must not have a user: keys are in credentialsFile or in the environment" }
+            guard isAuthority(authority) else { return "must have a host, and a port where it is not the usual one" }
+            return authority.endIndex == text.endIndex
+                ? nil : "must end after the host: write \(scheme)\(authority), and the rest as bucket and prefix"
+        }
+    }
+}
+
+/// A host or an address, an IPv6 one in brackets, with or without a port.
+private func isAuthority(_ text: Substring) -> Bool {
+    var host = text
+    if let colon = text.lastIndex(of: ":"), !text.hasSuffix("]") {
+        let port = text[text.index(after: colon)...]
+        guard isDigits(port), let number = Int(port), (1...65_535).contains(number) else { return false }
+        host = text[..<colon]
+    }
+    if host.hasPrefix("["), host.hasSuffix("]") { return isIPv6(String(host.dropFirst().dropLast())) }
+    return isIPv4(host) || isHostName(String(host))
+}

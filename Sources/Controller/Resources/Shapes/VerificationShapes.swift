@@ -1,0 +1,74 @@
+internal import Platform
+
+extension VerificationSpec: Fielded {
+    package static var blank: VerificationSpec { VerificationSpec(schedule: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "schedule", &self.schedule, .cron, "When a snapshot is proven: cron, five fields, in the time zone of backups.",
+            .required)
+        list.field(
+            "level", &self.level, .choice,
+            "Restore makes a data directory of it and compares the keys; Checksum reads the file alone.")
+    }
+}
+
+extension VerificationStatus: Fielded {
+    package static var blank: VerificationStatus { VerificationStatus() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the schedule last began a proof.")
+        list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next proof is due.")
+        list.field("runs", &self.runs, .integer, "Proofs that the schedule has begun.")
+        list.field("underWay", &self.underWay, .object, "The proof that is being made.")
+        list.field("proofs", &self.proofs, .list(of: .object), "The last proof of each snapshot, the newest proof last.")
+    }
+}
+
+extension VerificationStatus.Order: Fielded {
+    package static var blank: VerificationStatus.Order {
+        VerificationStatus.Order(snapshot: "", since: Timestamp(nanoseconds: 0))
+    }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
+        list.field("since", &self.since, .timestamp, "When the proof was ordered.", .required)
+    }
+}
+
+extension SnapshotProof: Fielded {
+    package static var blank: SnapshotProof {
+        let never = Timestamp(nanoseconds: 0)
+        return SnapshotProof(snapshot: "", number: 0, takenAt: never, revision: 0, result: .unknown, time: never)
+    }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
+        list.field("number", &self.number, .integer, "The snapshot's place among the others.")
+        list.field("takenAt", &self.takenAt, .timestamp, "When the snapshot was taken.", .required)
+        list.field("revision", &self.revision, .integer, "The store revision it holds.")
+        list.field(
+            "result", &self.result, .choice(unknown: .unknown),
+            "Checked, Restored, Compared with the member's keys, Damaged, or Unknown.")
+        list.field("time", &self.time, .timestamp, "When the proof ended.", .required)
+        list.field("restoreMilliseconds", &self.restoreMilliseconds, .integer, "How long the restore took.")
+        list.field("message", &self.message, .text, "What is wrong, or why nothing is known.", isOmitted: self.message.isEmpty)
+        list.field("replayedRevision", &self.replayedRevision, .integer, "The revision that replaying the WAL archive reached.")
+        list.field(
+            "damagedSegments", &self.damagedSegments, .list(of: .object), "Damage in the WAL archive after the snapshot.",
+            isOmitted: self.damagedSegments.isEmpty)
+    }
+}
+
+extension DamagedSegment: Fielded {
+    package static var blank: DamagedSegment { DamagedSegment(path: "", lastEntry: 0, message: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("path", &self.path, .text, "The path or URI of the segment.", .required)
+        list.field("lastEntry", &self.lastEntry, .integer, "The index of the last entry that can be read.")
+        list.field("lastTime", &self.lastTime, .timestamp, "The last time that can be restored from the segment.")
+        list.field(
+            "lostThrough", &self.lostThrough, .integer, "The last entry known to be lost; absent if only time marks are.")
+        list.field("message", &self.message, .text, "What is wrong with the segment.")
+    }
+}

@@ -1,0 +1,52 @@
+package import YAML
+
+/// The fields of a Pod that the operator reads.
+package struct Pod: Sendable {
+    package enum Phase: String, Sendable {
+        case pending = "Pending"
+        case running = "Running"
+        case succeeded = "Succeeded"
+        case failed = "Failed"
+        case unknown = "Unknown"
+    }
+
+    package struct Container: Sendable {
+        fileprivate let node: Node
+        package var name: String? { self.node["name"]?.string }
+        package var args: [String] { (self.node["args"]?.sequence ?? []).compactMap(\.string) }
+        /// `requests` and `limits`.
+        package var resources: Node? { self.node["resources"] }
+    }
+
+    /// A container's `waiting` or `terminated` state.
+    package struct ContainerState: Sendable {
+        fileprivate let node: Node
+        package var reason: String? { self.node["reason"]?.string }
+        package var message: String? { self.node["message"]?.string }
+    }
+
+    package struct ContainerStatus: Sendable {
+        fileprivate let node: Node
+        package var name: String? { self.node["name"]?.string }
+        package var started: Bool? { self.node["started"]?.bool }
+        /// Nil while the container runs.
+        package var stopped: ContainerState? {
+            (self.node["state"]?["waiting"] ?? self.node["state"]?["terminated"]).map(ContainerState.init)
+        }
+        package var lastTermination: ContainerState? { (self.node["lastState"]?["terminated"]).map(ContainerState.init) }
+    }
+
+    private let node: Node
+
+    package init(_ node: Node) { self.node = node }
+
+    package var nodeName: String? { self.node["spec"]?["nodeName"]?.string }
+    package var containers: [Container] { (self.node["spec"]?["containers"]?.sequence ?? []).map(Container.init) }
+    package var phase: Phase { Phase(rawValue: self.node["status"]?["phase"]?.string ?? "Pending") ?? .unknown }
+    package var reason: String? { self.node["status"]?["reason"]?.string }
+    package var message: String? { self.node["status"]?["message"]?.string }
+    package var conditions: [ObjectCondition] { ObjectCondition.all(of: self.node) }
+    package var containerStatuses: [ContainerStatus] {
+        (self.node["status"]?["containerStatuses"]?.sequence ?? []).map(ContainerStatus.init)
+    }
+}

@@ -1,0 +1,34 @@
+internal import KubernetesClient
+internal import Runtimes
+internal import YAML
+
+/// What the operator's own pod says about it.
+struct OperatorPod: Sendable, Hashable {
+    /// On the pod that holds the lease. The operator's Service selects it, so that commands do not reach a standby.
+    static let leaderLabel = "quorate.dev/leader"
+
+    var name: String
+    var image: String?
+    var pullSecrets: [String]
+    var mounts: Mounts
+
+    init(_ pod: Node) {
+        let containers = pod["spec"]?["containers"]?.sequence ?? []
+        // A webhook may have added sidecars.
+        let own = containers.first { $0["name"]?.string == "quorate" } ?? containers.first
+        let persistent = (pod["spec"]?["volumes"]?.sequence ?? []).filter {
+            $0["persistentVolumeClaim"] != nil || $0["nfs"] != nil
+        }
+        var durability: [String: Bool] = [:]
+        for mount in own?["volumeMounts"]?.sequence ?? [] {
+            guard let path = mount["mountPath"]?.string else { continue }
+            durability[String(path.hasSuffix("/") ? path.dropLast() : path[...])] = persistent.contains {
+                $0["name"] == mount["name"]
+            }
+        }
+        self.name = pod.name
+        self.image = own?["image"]?.string
+        self.pullSecrets = (pod["spec"]?["imagePullSecrets"]?.sequence ?? []).compactMap { $0["name"]?.string }
+        self.mounts = Mounts(durability)
+    }
+}

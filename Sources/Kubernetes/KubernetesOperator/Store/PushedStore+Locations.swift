@@ -1,0 +1,73 @@
+internal import APIServer
+internal import ControllerRuntime
+internal import Digests
+internal import EtcdAPI
+internal import EtcdWire
+internal import Operator
+internal import Platform
+internal import Resources
+internal import YAML
+
+/// Applies the ``LocationPolicy`` to what arrives from Kubernetes. What arrives through the operator's own API is an
+/// administrator's, and is not checked.
+extension PushedStore {
+    /// Each record has a namespace, a space and a location.
+    private static let ownersPrefix = ObjectKey.prefix(plural: "locations")
+
+    /// The fields of an object that name locations which its namespace may not use.
+    /// - Parameter existing: What the store has under the same name.
+    func refusedLocations<Object: AdmittedResource>(
+        of object: Object, was existing: Object?, in document: Node
+    ) async throws(EtcdError) -> [SpecError] {
+        guard let policy = self.policy, object.spec != existing?.spec else { return [] }
+        switch object {
+        case let cluster as EtcdCluster:
+            if Self.wasFollowed(cluster, document), policy.hasOwnAnnotations(cluster) { return [] }
+            let held = (existing as? EtcdCluster).map { policy.locations(of: $0).map(\.path) } ?? []
+            let kept = policy.locations(of: cluster).filter { held.contains($0.path) }.map(\.field)
+            return policy.refusals(of: cluster, try await self.usage()).filter { !kept.contains($0.field) }
+                .map { SpecError($0.field, $0.message) }
+        case let restore as EtcdRestore:
+            guard let from = restore.spec.source.from, from != (existing as? EtcdRestore)?.spec.source.from,
+                [.pending, .awaitingApproval].contains(restore.status.phase)
+            else { return [] }
+            let (usage, namespace) = (try await self.usage(), restore.metadata.namespace)
+            let cluster = usage.clusters.first {
+                $0.metadata.namespace == namespace && $0.metadata.name == restore.spec.clusterRef
+            }
+            return policy.refusal(ofSource: from, in: namespace, for: cluster, usage).map { [SpecError("spec.from", $0)] } ?? []
+        default: return []
+        }
+    }
+
+    /// Whether an operator has already followed the spec that Kubernetes has now. The status shows it, which only operators
+    /// write.
+    private static func wasFollowed(_ cluster: EtcdCluster, _ document: Node) -> Bool {
+        cluster.metadata.annotations[SpecRefusal.annotation] == nil
+            && document["status"]?["observedGeneration"] == document["metadata"]?["generation"]
+            && !cluster.status.conditions.contains { $0.type == "Synced" && $0.status == .false }
+    }
+
+    /// Records the locations of an admitted cluster as its namespace's, except those that have an owner.
+    func claimLocations(of object: some AdmittedResource) async throws(EtcdError) {
+        guard let policy = self.policy, let cluster = object as? EtcdCluster else { return }
+        for (_, path) in policy.locations(of: cluster) {
+            let digits = SHA256.hash(Array(path.utf8)).prefix(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
+            let key = Self.ownersPrefix + digits.joined()
+            guard try await self.row(key) == nil else { continue }
+            let value = Array("\(cluster.metadata.namespace) \(path)".utf8)
+            try await self.keep(key, value)
+            try await self.write(key, value)
+        }
+    }
+
+    private func usage() async throws(EtcdError) -> LocationPolicy.Usage {
+        var owners: [String: String] = [:]
+        for row in try await self.rows(Self.ownersPrefix) {
+            let parts = String(decoding: row.value, as: UTF8.self).split(separator: " ", maxSplits: 1)
+            if parts.count == 2 { owners[String(parts[1])] = String(parts[0]) }
+        }
+        let clusters = try await self.rows(ObjectKey.prefix(plural: EtcdCluster.plural))
+        return LocationPolicy.Usage(owners: owners, clusters: clusters.compactMap { try? EtcdCluster(json: $0.value) })
+    }
+}

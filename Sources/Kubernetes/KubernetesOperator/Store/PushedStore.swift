@@ -1,0 +1,356 @@
+internal import APIServer
+internal import ControllerRuntime
+package import EtcdAPI
+internal import EtcdWire
+package import KubernetesClient
+package import Logging
+package import Operator
+package import Platform
+internal import Resources
+internal import Synchronization
+internal import YAML
+
+/// The controller's store where Kubernetes keeps its state. Whatever is written goes to Kubernetes first, and only then to the
+/// store: so an intent is there before it is carried out, also when the pod is lost with its store.
+///
+/// Clusters, snapshots, restores and drills are objects of their own there, events are events, and all other records lie in
+/// Secrets. Where an object was changed in Kubernetes meanwhile, the store gets that first, and the write fails as one that
+/// came too late. So whoever writes reads again and decides anew.
+///
+/// One controller at a time may use it: call ``load()`` when the lease is won, then run ``follow()`` while it is held.
+package final class PushedStore: Sendable {
+    /// An object as Kubernetes is known to have it.
+    struct Known {
+        var document: Node
+        /// Those of our own answers that the watch has yet to tell.
+        var versions: Set<String>
+        /// When its status was sent last.
+        var sent: Duration?
+    }
+
+    struct State {
+        var known: [String: Known] = [:]
+        /// Clusters that are gone in Kubernetes while the controller still has work with them. Until it is done their rows are
+        /// records.
+        var ghosts: Set<String> = []
+        /// Keys of objects that must be looked at in Kubernetes before they count.
+        var behind: Set<String> = []
+        /// How long those of them wait that could not be settled, and until when.
+        var pauses: [String: (length: Duration, end: Duration)] = [:]
+        /// The only namespace in which we may look; nil for all.
+        var scope: String?
+    }
+
+    /// What became of a write in Kubernetes.
+    private enum Pushed {
+        /// Done: the store is to have this.
+        case done([UInt8]?)
+        /// Not done: the store has what others have changed by now.
+        case outdated
+    }
+
+    static let attempts = 5
+    /// How long figures of a status wait for company.
+    private static let figuresPause: Duration = .seconds(300)
+
+    let store: any StoreClient
+    let namespace: String
+    private let watched: String?
+    /// The namespaces whose objects count, among all that are watched; empty for all of them.
+    let selected: Set<String>
+    /// Nil where every namespace may name any location.
+    let policy: LocationPolicy?
+    let client: KubernetesClient
+    let records: SecretRecords
+    let events: KubernetesEvents
+    let clock: any WallClock
+    let log: Logger
+    let turns = KeyTurns()
+    let state = Mutex(State())
+
+    /// - Parameters:
+    ///   - namespace: The operator's own, for its records.
+    ///   - watched: The one namespace whose objects count; nil for all that may be read.
+    package init(
+        _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
+        selected: Set<String> = [], policy: LocationPolicy? = nil, clock: any WallClock, log: Logger
+    ) {
+        self.selected = selected
+        self.policy = policy
+        self.store = store
+        self.client = client
+        self.clock = clock
+        self.log = log
+        self.namespace = namespace
+        self.watched = watched
+        self.records = SecretRecords(client, namespace: namespace)
+        self.events = KubernetesEvents(client, clock: clock, log: log)
+    }
+
+    /// What is known before Kubernetes is read.
+    var beginning: State {
+        var state = State()
+        state.scope = self.watched
+        return state
+    }
+
+    func isSelected(_ namespace: String) -> Bool { self.selected.isEmpty || self.selected.contains(namespace) }
+
+    // MARK: Transactions
+
+    /// Changes Kubernetes, then the store. The keys of the writes must be held.
+    func push(_ request: TxnRequest, _ writes: [PushedWrite]) async throws(EtcdError) -> TxnResponse {
+        let objects = writes.filter { $0.object != nil }
+        for _ in 0..<Self.attempts {
+            for write in objects { try await self.catchUp(write.key) }
+            var question = request
+            question.success = []
+            let answer = try await self.store.txn(question)
+            guard answer.succeeded else { return answer }
+            var changed = request
+            var pushed: [PushedWrite] = []
+            var isOutdated = false
+            // What was said in a file counts only once there is the object that came of it.
+            for write in objects + writes.filter({ $0.object == nil }) {
+                do throws(EtcdError) {
+                    switch try await self.push(write) {
+                    case .done(let value):
+                        changed.success[write.index].replace(value)
+                        pushed.append(write)
+                    case .outdated: isOutdated = true
+                    }
+                } catch {
+                    // It may have happened, or a part of it.
+                    self.noteBehind(pushed + [write])
+                    throw error
+                }
+                if isOutdated { break }
+            }
+            if isOutdated {
+                self.noteBehind(pushed)
+                continue
+            }
+            return try await self.finish(changed, objects)
+        }
+        throw EtcdError(.unavailable, "\(writes[0].key) keeps being changed in Kubernetes")
+    }
+
+    /// Writes to the store what Kubernetes has by now.
+    private func finish(_ request: TxnRequest, _ objects: [PushedWrite]) async throws(EtcdError) -> TxnResponse {
+        do {
+            let response = try await self.store.txn(request)
+            if !response.succeeded { self.noteBehind(objects) }
+            for write in objects where write.value == nil && response.succeeded { self.noteEnd(of: write.key) }
+            return response
+        } catch {
+            self.noteBehind(objects)
+            throw error
+        }
+    }
+
+    private func noteBehind(_ writes: [PushedWrite]) {
+        self.state.withLock { state in
+            for write in writes where write.object != nil { state.behind.insert(write.key) }
+        }
+    }
+
+    /// A new object may have waited for the end of the old one.
+    private func noteEnd(of key: String) {
+        self.state.withLock { state in if state.ghosts.remove(key) != nil { state.behind.insert(key) } }
+    }
+
+    private func push(_ write: PushedWrite) async throws(EtcdError) -> Pushed {
+        guard let (type, path) = write.object, !self.state.withLock({ $0.ghosts.contains(write.key) }) else {
+            try await self.keep(write.key, write.value)
+            return .done(write.value)
+        }
+        guard self.isSelected(path.namespace) else {
+            throw EtcdError(.failedPrecondition, "this operator does not watch the namespace \(path.namespace)")
+        }
+        if self.policy != nil, type == EtcdCluster.self, let cluster = write.value.flatMap({ try? EtcdCluster(json: $0) }) {
+            try await self.claimLocations(of: cluster)
+        }
+        do throws(KubernetesError) {
+            return try await self.push(type, path, write)
+        } catch {
+            switch error.code {
+            case .conflict, .notFound, .alreadyExists:
+                // Decided on what is not so any more.
+                try await self.look(type, path, write.key)
+                if error.code == .alreadyExists, try await self.row(write.key) == nil {
+                    throw EtcdError(
+                        .failedPrecondition,
+                        "\(type.kind) \(path.name) is in Kubernetes already, with a spec that is refused: see its status")
+                }
+                return .outdated
+            default: throw EtcdError(error, write.key)
+            }
+        }
+    }
+
+    /// Writes or removes a record.
+    func keep(_ key: String, _ value: [UInt8]?) async throws(EtcdError) {
+        do { try await self.records.set(key, value) } catch {
+            // With the operator's own namespace goes all that it knew.
+            guard error.reason == "NamespaceTerminating" else { throw EtcdError(error, key) }
+            self.log.notice("\(key) is kept in this pod alone: the operator's namespace is being deleted")
+        }
+    }
+
+    // MARK: Objects
+
+    private func push<Object: AdmittedResource>(
+        _ type: Object.Type, _ path: ObjectPath, _ write: PushedWrite
+    ) async throws(KubernetesError) -> Pushed {
+        let before = (try? await self.row(write.key)).flatMap { $0 }.flatMap { try? Object(json: $0) }
+        guard let value = write.value else {
+            try await self.remove(type, path, write.key)
+            return .done(nil)
+        }
+        guard var after = try? Object(json: value) else { throw KubernetesError(.invalid, "it is no \(Object.kind)") }
+        guard let before else {
+            after.completeOnKubernetes()
+            return try await self.create(after, write)
+        }
+        guard let known = self.state.withLock({ $0.known[write.key] }) else {
+            throw KubernetesError(.conflict, "the objects in Kubernetes are not known")
+        }
+        let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.figuresPause } ?? false
+        let push = ObjectPush(from: before, to: after, in: known.document, isFresh: isFresh)
+        if before.spec != after.spec { after.metadata.annotations[SpecRefusal.annotation] = nil }
+        var document = known.document
+        // The status has the intent, so it goes first.
+        if let patch = push.status {
+            let patch = patch.forVersion(of: document)
+            document = try await self.client.merge(type.served, path.namespace, path.name, patch, subresource: "status")
+            self.note(document, write.key, isStatus: true)
+        }
+        if let patch = push.main {
+            let patch = patch.forVersion(of: document)
+            document = try await self.client.merge(type.served, path.namespace, path.name, patch)
+            self.note(document, write.key)
+        }
+        if push.isDeletion { return try await self.delete(after, path, write.key, document) }
+        return .done(Self.stored(after, as: document))
+    }
+
+    private func create<Object: AdmittedResource>(
+        _ object: Object, _ write: PushedWrite
+    ) async throws(KubernetesError) -> Pushed {
+        let (kind, metadata) = (Object.served, object.metadata)
+        let wanted = ObjectPush.creation(object)
+        var document: Node
+        do throws(KubernetesError) {
+            document = try await self.client.create(kind, wanted)
+        } catch {
+            if error.reason == "NamespaceTerminating" {
+                // The cluster's last snapshot is made all the same.
+                try await self.records.set(write.key, write.value)
+                self.state.withLock { _ = $0.ghosts.insert(write.key) }
+                return .done(write.value)
+            }
+            guard error.code == .unavailable,
+                let found = try await self.client.get(kind, metadata.namespace, metadata.name),
+                found.mergePatch(to: found.merged(with: wanted)) == nil, !found.hasStatus
+            else { throw error }
+            // The answer was lost, and not the request.
+            document = found
+        }
+        self.note(document, write.key)
+        var made = object
+        made.metadata.uid = document.uid
+        if let patch = FedObject(made).missing(in: document) {
+            let patch = patch.forVersion(of: document)
+            document = try await self.client.merge(kind, metadata.namespace, metadata.name, patch)
+            self.note(document, write.key)
+        }
+        if let status = object.document["status"], object.status != Object(metadata: metadata, spec: object.spec).status {
+            let patch = Node.mapping(["status": status.withoutEmptyTexts]).forVersion(of: document)
+            document = try await self.client.merge(
+                kind, metadata.namespace, metadata.name, patch, subresource: "status")
+            self.note(document, write.key, isStatus: true)
+        }
+        return .done(Self.stored(object, as: document))
+    }
+
+    /// Asks for an object's deletion. What no finalizer holds is gone at once, and the controller's work is not done yet.
+    private func delete<Object: AdmittedResource>(
+        _ object: Object, _ path: ObjectPath, _ key: String, _ document: Node
+    ) async throws(KubernetesError) -> Pushed {
+        let isHeld = !document.finalizers.isEmpty
+        let value = object.storedBytes()
+        if !isHeld { try await self.records.set(key, value) }
+        try await self.client.delete(Object.served, path.namespace, path.name, uid: document.uid)
+        if let left = try await self.client.get(Object.served, path.namespace, path.name), left.uid == document.uid {
+            if !isHeld { try await self.records.set(key, nil) }
+            self.note(left, key)
+            return .done(Self.stored(object, as: left))
+        }
+        if isHeld { try await self.records.set(key, value) }
+        self.state.withLock { state in
+            state.known[key] = nil
+            state.ghosts.insert(key)
+        }
+        return .done(value)
+    }
+
+    /// Lets an object go with which the controller is done.
+    private func remove(
+        _ type: any AdmittedResource.Type, _ path: ObjectPath, _ key: String
+    ) async throws(KubernetesError) {
+        var document = self.state.withLock { $0.known[key] }?.document
+        if document == nil { document = try await self.client.get(type.served, path.namespace, path.name) }
+        guard let known = document else { return }
+        if known["metadata"]?["deletionTimestamp"]?.string == nil {
+            try await self.client.delete(type.served, path.namespace, path.name, uid: known.uid)
+        }
+        if known.finalizers.contains(where: Admission.isOwn) {
+            let found = try await self.client.get(type.served, path.namespace, path.name)
+            if let found, found.uid == known.uid, found.finalizers.contains(where: Admission.isOwn) {
+                let others = found.finalizers.filter { !Admission.isOwn($0) }.map { Node.string($0) }
+                let patch = Node.mapping(["metadata": .mapping(["finalizers": .sequence(others)])]).forVersion(of: found)
+                _ = try await self.client.merge(type.served, path.namespace, path.name, patch)
+            }
+        }
+        self.state.withLock { $0.known[key] = nil }
+    }
+
+    /// Remembers what Kubernetes has.
+    /// - Parameter isTold: Whether the watch itself said so.
+    func note(_ document: Node, _ key: String, isStatus: Bool = false, isTold: Bool = false) {
+        let now = self.clock.uptime()
+        self.state.withLock { state in
+            var known = state.known[key] ?? Known(document: document, versions: [])
+            // A change of nothing has no new version, and the watch tells nothing of it.
+            if isTold {
+                known.versions = []
+            } else if known.document.resourceVersion != document.resourceVersion || state.known[key] == nil {
+                known.versions.insert(document.resourceVersion ?? "")
+            }
+            known.document = document
+            if isStatus { known.sent = now }
+            state.known[key] = known
+        }
+    }
+
+    /// What the store has of an object: as it was written, with the fields that are Kubernetes' own.
+    private static func stored<Object: AdmittedResource>(_ object: Object, as document: Node) -> [UInt8] {
+        var object = object
+        let metadata = document["metadata"] ?? .null
+        func time(_ field: String) -> Timestamp? { metadata[field]?.string.flatMap { Timestamp(rfc3339: $0) } }
+        object.metadata.uid = document.uid
+        object.metadata.generation = metadata["generation"]?.int.map { Int64(clamping: $0) } ?? object.metadata.generation
+        object.metadata.creationTimestamp = time("creationTimestamp") ?? object.metadata.creationTimestamp
+        object.metadata.deletionTimestamp = time("deletionTimestamp") ?? object.metadata.deletionTimestamp
+        return object.storedBytes()
+    }
+}
+
+extension RequestOp {
+    /// Gives a put another value.
+    fileprivate mutating func replace(_ value: [UInt8]?) {
+        guard case .put(var put) = self, let value else { return }
+        put.value = value
+        self = .put(put)
+    }
+}

@@ -1,0 +1,29 @@
+internal import Resources
+public import Runtimes
+internal import Synchronization
+
+/// What was moved aside on the machines with agents.
+extension Hosts {
+    public func removed(of cluster: ClusterPlace) async -> RemovedListing? {
+        var listing = RemovedListing()
+        let machines = self.state.withLock { $0.machines.mapValues { $0.failure == nil } }
+        for (machine, answers) in machines.sorted(by: { $0.key < $1.key }) {
+            // An agent of an earlier version does not know the question. What is there stays.
+            guard answers, let found = try? await self.link(to: machine).removed(of: cluster) else {
+                listing.silent.append(machine)
+                continue
+            }
+            listing.liveBytes += found.liveBytes
+            listing.data += found.data
+        }
+        return listing
+    }
+
+    public func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError) {
+        let places = Dictionary(grouping: paths.compactMap { HostPath($0) }, by: \.host)
+        for (machine, places) in places.sorted(by: { $0.key < $1.key }) {
+            _ = try await self.link(to: machine).ask(
+                .clearRemoved(paths: places.map(\.path)), of: cluster, as: Done.self)
+        }
+    }
+}

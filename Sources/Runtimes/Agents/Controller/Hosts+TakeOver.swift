@@ -1,0 +1,26 @@
+internal import Resources
+public import Runtimes
+internal import Synchronization
+
+/// Members of etcd on the machines with agents that somebody else started.
+extension Hosts {
+    public func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+        var found: [FoundProcess] = []
+        // An agent of an earlier version does not know the question: what runs there is not found.
+        for machine in self.answering {
+            found += (try? await self.link(to: machine).found(for: cluster)) ?? []
+        }
+        return found
+    }
+
+    public func takeOver(
+        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
+    ) async throws(RuntimeError) -> MemberPlace {
+        guard let host = process.host else {
+            throw RuntimeError(.refused, "\(process.name) does not run on a machine that has joined")
+        }
+        let place = try await self.link(to: host).takeOver(process, as: member, of: cluster)
+        _ = try await self.members(of: cluster, on: host, answers: true, acts: true)
+        return place
+    }
+}

@@ -1,0 +1,210 @@
+package import Backups
+internal import Platform
+internal import Synchronization
+
+/// A backup store in memory, for tests and the simulation. It keeps to the rules of S3, or to stricter ones: no locks, no
+/// renames, and no file whose name is the folder of another's.
+package final class MemoryFiles: BackupFiles {
+    /// What is asked of the store.
+    package enum Operation: String, Sendable, Hashable, CaseIterable {
+        case list, stat, read, put, upload, write, commit, remove, sweep
+    }
+
+    /// What goes wrong with a call.
+    package enum Fault: Sendable, Hashable {
+        /// Nothing is done.
+        case refusal(BackupError.Code)
+        /// All is done, but the answer is lost.
+        case lostAnswer
+    }
+
+    private struct File: Sendable {
+        var bytes: [UInt8]
+        var info: BackupFile
+    }
+
+    private struct State: Sendable {
+        var files: [String: File] = [:]
+        var uploads: [Int: (name: String, bytes: [UInt8], begun: Timestamp)] = [:]
+        /// How many tags and uploads there have been.
+        var count = 0
+        var now = Timestamp(seconds: 1_800_000_000)
+        var calls: [Operation: Int] = [:]
+        var fault: (@Sendable (Operation, String) -> Fault?)?
+    }
+
+    package let uri: String
+    private let state = Mutex(State())
+
+    package init(uri: String = "s3://memory") {
+        self.uri = uri
+    }
+
+    // MARK: For tests
+
+    /// How often each call was made since this was asked last.
+    package func takeCalls() -> [Operation: Int] {
+        self.state.withLock { state in
+            defer { state.calls = [:] }
+            return state.calls
+        }
+    }
+
+    /// Decides about each call, by its operation and the name it is about, whether it goes wrong.
+    package func fail(_ fault: (@Sendable (Operation, String) -> Fault?)?) {
+        self.state.withLock { $0.fault = fault }
+    }
+
+    /// Lets time pass for the store.
+    package func advance(by duration: Duration) {
+        self.state.withLock { $0.now = $0.now + duration }
+    }
+
+    /// How many uploads were neither committed nor dropped.
+    package var uploadCount: Int { self.state.withLock { $0.uploads.count } }
+
+    /// Changes a file's bytes behind everybody's back; its tag stays.
+    package func edit(_ name: String, _ change: @Sendable (inout [UInt8]) -> Void) {
+        self.state.withLock { state in
+            guard var file = state.files[name] else { return }
+            change(&file.bytes)
+            state.files[name] = file
+        }
+    }
+
+    // MARK: BackupFiles
+
+    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
+        try self.call(.list, prefix) { state throws(BackupError) in
+            state.files.values.map(\.info).filter { $0.name.utf8.starts(with: prefix.utf8) }
+                .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
+        }
+    }
+
+    package func stat(_ name: String) throws(BackupError) -> BackupFile? {
+        try self.call(.stat, name) { state throws(BackupError) in state.files[name]?.info }
+    }
+
+    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.call(.read, name) { state throws(BackupError) in
+            guard let bytes = state.files[name]?.bytes else { throw self.missing(name) }
+            guard offset >= 0, offset < bytes.count, count > 0 else { return [] }
+            return Array(bytes[Int(offset)...].prefix(count))
+        }
+    }
+
+    @discardableResult
+    package func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+        try self.call(.put, name) { state throws(BackupError) in try self.store(name, bytes, condition, in: &state) }
+    }
+
+    package func upload(_ name: String) throws(BackupError) -> any BackupUpload {
+        let number = try self.call(.upload, name) { state throws(BackupError) in
+            _ = try FileName(checking: name)
+            state.count += 1
+            state.uploads[state.count] = (name, [], state.now)
+            return state.count
+        }
+        return MemoryUpload(self, number, name)
+    }
+
+    package func remove(_ names: [String]) throws(BackupError) {
+        for name in names {
+            try self.call(.remove, name) { state throws(BackupError) in
+                _ = try FileName(checking: name)
+                state.files[name] = nil
+            }
+        }
+    }
+
+    package func freeBytes() -> Int64? { nil }
+
+    package func sweep() throws(BackupError) {
+        try self.call(.sweep, "") { state throws(BackupError) in
+            let now = state.now
+            state.uploads = state.uploads.filter { now - $0.value.begun <= .seconds(86_400) }
+        }
+    }
+
+    // MARK: Uploads
+
+    fileprivate func write(_ bytes: [UInt8], to number: Int, _ name: String) throws(BackupError) {
+        try self.call(.write, name) { state throws(BackupError) in
+            guard state.uploads[number] != nil else { throw self.missing(name) }
+            state.uploads[number]!.bytes += bytes
+        }
+    }
+
+    fileprivate func commit(_ number: Int, _ name: String) throws(BackupError) -> BackupFile {
+        try self.call(.commit, name) { state throws(BackupError) in
+            guard let upload = state.uploads[number] else { throw self.missing(name) }
+            let info = try self.store(name, upload.bytes, .absent, in: &state)
+            state.uploads[number] = nil
+            return info
+        }
+    }
+
+    fileprivate func abandon(_ number: Int) {
+        self.state.withLock { $0.uploads[number] = nil }
+    }
+
+    // MARK: Helpers
+
+    private func missing(_ name: String) -> BackupError {
+        BackupError(.notFound, "\(self.uri)/\(name): there is no such file")
+    }
+
+    private func store(
+        _ name: String, _ bytes: [UInt8], _ condition: PutCondition, in state: inout State
+    ) throws(BackupError) -> BackupFile {
+        _ = try FileName(checking: name)
+        guard !state.files.keys.contains(where: { $0.hasPrefix("\(name)/") || name.hasPrefix("\($0)/") }) else {
+            throw BackupError(.refused, "\(self.uri)/\(name): one file's name would be the folder of another's")
+        }
+        let present = state.files[name]?.info.tag
+        let isMet =
+            switch condition {
+            case .always: true
+            case .absent: present == nil
+            case .unchanged(let tag): present == tag
+            }
+        guard isMet else { throw BackupError(.conflict, "\(self.uri)/\(name): was written by another writer") }
+        state.count += 1
+        let info = BackupFile(name: name, size: Int64(bytes.count), modified: state.now, tag: "\"\(state.count)\"")
+        state.files[name] = File(bytes: bytes, info: info)
+        return info
+    }
+
+    private func call<Value: Sendable>(
+        _ operation: Operation, _ name: String, _ work: (inout State) throws(BackupError) -> Value
+    ) throws(BackupError) -> Value {
+        let decide = self.state.withLock { state in
+            state.calls[operation, default: 0] += 1
+            return state.fault
+        }
+        // Asked without the lock, so that it may use the store itself.
+        let fault = decide?(operation, name)
+        if case .refusal(let code) = fault { throw BackupError(code, "\(self.uri)/\(name): \(operation): was refused") }
+        let result = self.state.withLock { state in Result { () throws(BackupError) in try work(&state) } }
+        if fault == .lostAnswer {
+            throw BackupError(.unavailable, "\(self.uri)/\(name): \(operation): no answer came")
+        }
+        return try result.get()
+    }
+}
+
+private final class MemoryUpload: BackupUpload {
+    private let files: MemoryFiles
+    private let number: Int
+    private let name: String
+
+    init(_ files: MemoryFiles, _ number: Int, _ name: String) {
+        self.files = files
+        self.number = number
+        self.name = name
+    }
+
+    func write(_ bytes: [UInt8]) throws(BackupError) { try self.files.write(bytes, to: self.number, self.name) }
+    func commit() throws(BackupError) -> BackupFile { try self.files.commit(self.number, self.name) }
+    func abandon() { self.files.abandon(self.number) }
+}

@@ -1,0 +1,92 @@
+import Backups
+import Testing
+
+@testable import S3
+
+/// Addresses and credentials, made of text alone: nothing here can send anything.
+@Suite struct PlaceTests {
+    private func address(
+        _ endpoint: String, bucket: String = "bucket", prefix: String = "", region: String = "eu-west-1",
+        _ addressing: S3Place.Addressing? = nil, environment: [String: String] = [:]
+    ) throws(BackupError) -> String {
+        let place = S3Place(endpoint: endpoint, bucket: bucket, prefix: prefix, addressing: addressing)
+        let address = try StoreAddress(of: place, region: region, environment: environment)
+        return "\(address.scheme)://\(address.host)\(address.path("a b"))"
+    }
+
+    @Test func addresses() throws {
+        #expect(try self.address("") == "https://bucket.s3.eu-west-1.amazonaws.com/a%20b")
+        #expect(try self.address("", region: "cn-north-1") == "https://bucket.s3.cn-north-1.amazonaws.com.cn/a%20b")
+        #expect(try self.address("", bucket: "b.c") == "https://s3.eu-west-1.amazonaws.com/b.c/a%20b")
+        #expect(try self.address("", .path) == "https://s3.eu-west-1.amazonaws.com/bucket/a%20b")
+        #expect(try self.address("https://Store.example:443/") == "https://store.example/bucket/a%20b")
+        #expect(try self.address("http://store.example:80") == "http://store.example/bucket/a%20b")
+        #expect(try self.address("https://store.example:9000/v1/s3", .host) == "https://bucket.store.example:9000/v1/s3/a%20b")
+        #expect(try self.address("http://[::1]:9000") == "http://[::1]:9000/bucket/a%20b")
+        let both = ["AWS_ENDPOINT_URL": "https://one.example", "AWS_ENDPOINT_URL_S3": "https://two.example"]
+        #expect(try self.address("", environment: both) == "https://two.example/bucket/a%20b")
+        #expect(try self.address("https://three.example", environment: both) == "https://three.example/bucket/a%20b")
+        let near = ["AWS_ENDPOINT_URL": "http://127.0.0.1:9000"]
+        #expect(try self.address("", environment: near) == "http://127.0.0.1:9000/bucket/a%20b")
+    }
+
+    @Test(arguments: [
+        "store.example", "ftp://store.example", "https://", "https://a:0", "https://a:b", "https://a:70000", "https://a?b",
+        "https://a#b",
+        "https://a//b", "https://a/../b", "https://[a", "https://a b", "https://bucket.s3.example.com", "https://me:password@a",
+    ])
+    func noEndpoints(text: String) {
+        let error = trouble { () throws(BackupError) in _ = try self.address(text) }
+        #expect(error?.code == .refused)
+        #expect(error?.message.hasPrefix("s3://bucket: ") == true)
+        #expect(error?.message.contains("password") == false)
+    }
+
+    @Test("What is not encrypted is used where the spec names it, or on this machine")
+    func plainText() {
+        let error = trouble { () throws(BackupError) in
+            _ = try self.address("", environment: ["AWS_ENDPOINT_URL": "http://store.example"])
+        }
+        #expect(error?.message.contains("AWS_ENDPOINT_URL") == true)
+        for (bucket, prefix) in [
+            ("a", ""), ("a/b", ""), ("a..b", ""), ("-ab", ""), ("bucket", "/a"), ("bucket", "a//b"), ("bucket", ".."),
+        ] {
+            let error = trouble { () throws(BackupError) in
+                _ = try self.address("https://store.example", bucket: bucket, prefix: prefix)
+            }
+            #expect(error?.code == .refused, "\(bucket) \(prefix)")
+        }
+    }
+
+    private static let file = """
+        # ours
+        [default]
+        aws_access_key_id = ONE
+        AWS_SECRET_ACCESS_KEY=a=b
+
+        [profile other]
+        aws_access_key_id = TWO
+        aws_secret_access_key = c
+        aws_session_token = d
+        """
+
+    @Test func credentials() throws {
+        #expect(try Credentials(file: Self.file, profile: "default") == Credentials(key: "ONE", secret: "a=b"))
+        #expect(try Credentials(file: Self.file, profile: "other") == Credentials(key: "TWO", secret: "c", token: "d"))
+        #expect("\(Credentials(key: "ONE", secret: "hidden"))" == "ONE")
+        #expect(Credentials(environment: ["AWS_ACCESS_KEY_ID": "ONE"]) == nil)
+        let variables = ["AWS_ACCESS_KEY_ID": "ONE", "AWS_SECRET_ACCESS_KEY": "a", "AWS_SESSION_TOKEN": ""]
+        #expect(Credentials(environment: variables) == Credentials(key: "ONE", secret: "a"))
+    }
+
+    @Test(arguments: [
+        ("", "no profile [default]"), ("[default]", "no aws_access_key_id"), ("[default\n", "line 1"),
+        ("[default]\nhidden", "line 2"), ("[default]\naws_access_key_id = hidden", "no aws_secret_access_key"),
+        ("[other]\naws_access_key_id = hidden", "no profile [default]"),
+    ])
+    func noCredentials(text: String, problem: String) {
+        let error = #expect(throws: CredentialsProblem.self) { _ = try Credentials(file: text, profile: "default") }
+        #expect(error?.description.contains(problem) == true)
+        #expect(error?.description.contains("hidden") == false)
+    }
+}

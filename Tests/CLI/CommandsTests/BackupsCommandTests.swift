@@ -1,0 +1,143 @@
+import Platform
+import Resources
+import Testing
+
+@testable import Commands
+@testable import Domain
+@testable import Rendering
+
+@Suite("backups")
+struct BackupsCommandTests {
+    private static let path = "/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters/orders/backups"
+
+    private static func time(_ text: String) -> Timestamp { Timestamp(rfc3339: "2026-12-\(text)Z")! }
+
+    private static func row(_ day: String, _ revision: Int64, _ size: Int64, _ rules: [String], until: String) -> BackupRow {
+        let name = "orders-scheduled-202612\(day)t000000z"
+        var row = BackupRow(
+            name: name, takenAt: Self.time("\(day)T00:00:00"), revision: revision, sizeBytes: size,
+            uri: "file:///srv/backups/orders/\(name).snapshot", clusterID: "c1")
+        (row.keptBy, row.keptUntil) = (rules, Self.time("\(until)T00:00:00"))
+        return row
+    }
+
+    private static var report: BackupReport {
+        var report = BackupReport(time: Self.time("20T08:49:01"))
+        report.snapshots = [
+            Self.row("14", 9120, 1 << 20, ["daily"], until: "21"), Self.row("19", 20_411, 3 << 19, ["daily"], until: "22"),
+            Self.row("20", 20_987, 3 << 19, ["newest", "keepLast", "daily"], until: "23"),
+        ]
+        report.snapshots[0].isRemovedNext = true
+        report.nextRun = Self.time("21T00:00:00")
+        let (earliest, latest) = (Self.time("19T00:00:02"), Self.time("20T08:49:00"))
+        report.window = RecoveryWindow(earliest: Self.time("14T00:00:00"), latest: latest)
+        report.gaps = [RecoveryWindow(earliest: Self.time("14T00:00:00"), latest: earliest)]
+        report.stretches = [
+            RestorableStretch(
+                earliest: earliest, latest: latest, command: "quorate restore orders --to-time 2026-12-20T08:49:00Z")
+        ]
+        report.newestCommand = "quorate restore orders"
+        return report
+    }
+
+    /// `docs/recovery.md` shows the same.
+    @Test("It prints snapshots, times and commands")
+    func text() async throws {
+        let answer = Self.report.json()
+        try await FakeController.run { _ in
+            .ok(answer)
+        } _: { controller, address in
+            let recorder = Recorder()
+            #expect(await recorder.run(["backups", "orders"], at: address) == .done)
+            #expect(recorder.out == Self.printed)
+            #expect(controller.requests.map(\.path) == [Self.path])
+        }
+    }
+
+    @Test("Programs get all of it")
+    func documents() async throws {
+        let answer = Self.report.json()
+        try await FakeController.run { _ in
+            .ok(answer)
+        } _: { _, address in
+            for format in ["json", "yaml"] {
+                let recorder = Recorder()
+                #expect(await recorder.run(["backups", "orders", "-o", format], at: address) == .done)
+                #expect(recorder.out.contains("removedNext") && recorder.out.hasSuffix("\n"), "\(recorder.out)")
+            }
+        }
+    }
+
+    @Test("What no controller says of backups is no report")
+    func strange() async throws {
+        try await FakeController.run { _ in
+            .ok(#"{"kind":"EtcdCluster"}"#)
+        } _: { _, address in
+            let recorder = Recorder()
+            #expect(await recorder.run(["backups", "orders"], at: address) == .failed)
+            #expect(recorder.notes.contains("the controller sent"), "\(recorder.notes)")
+        }
+    }
+
+    @Test("Gaps that snapshots part are told as one; what is damaged or unproven shows")
+    func troubles() {
+        var report = Self.report
+        let days = ["13", "14", "20"].map { Self.time("\($0)T00:00:00") }
+        report.window?.earliest = days[0]
+        report.gaps.insert(RecoveryWindow(earliest: days[0], latest: days[1]), at: 0)
+        report.snapshots[0].keptBy = []
+        report.snapshots[2].verifiedAt = days[2]
+        report.damaged = [DamagedSnapshot(name: "orders-x", reason: "its hash is another")]
+        report.notes = ["no scheduled snapshots are taken"]
+        let text = BackupsView.lines(report, of: "orders").joined(separator: "\n")
+        #expect(text.contains("  2026-12-13T00:00:00Z to 2026-12-19T00:00:02Z, where there is only 1 snapshot\n"))
+        #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "PROVEN", "SNAPSHOT"])
+        #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
+        #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
+        report.stretches = []
+        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("none in between.") })
+        let empty = BackupsView.lines(BackupReport(time: days[0]), of: "orders")
+        #expect(empty == ["orders has no snapshot that could be restored."])
+    }
+
+    @Test("Of a bucket it says what it has without the controller's machine")
+    func places() {
+        var report = Self.report
+        func told() -> String { BackupsView.lines(report, of: "orders").joined(separator: "\n") }
+        report.stored = report.window
+        #expect(told().contains("\nThe bucket alone has all of that.\n"))
+        report.stored?.latest = Self.time("20T08:48:20")
+        report.unsent = UnsentLog(revisions: 12, seconds: 41)
+        #expect(
+            told().contains(
+                """
+
+                The bucket alone has it from 2026-12-14T00:00:00Z to 2026-12-20T08:48:20Z.
+                Only the controller's machine has the last 12 revisions, since 41s ago.
+
+                """))
+        report.unsent?.revisions = nil
+        #expect(told().contains("\nOnly the controller's machine has what came since then, 41s ago: the bucket has not"))
+    }
+
+    private static let store = "file:///srv/backups/orders/orders-scheduled-202612"
+    private static let printed = """
+        TAKEN                  REVISION   SIZE      KEPT BY                 UNTIL                  SNAPSHOT
+        2026-12-14T00:00:00Z   9120       1 MiB     daily                   next snapshot          \
+        \(Self.store)14t000000z.snapshot
+        2026-12-19T00:00:00Z   20411      1.5 MiB   daily                   2026-12-22T00:00:00Z   \
+        \(Self.store)19t000000z.snapshot
+        2026-12-20T00:00:00Z   20987      1.5 MiB   newest,keepLast,daily   2026-12-23T00:00:00Z   \
+        \(Self.store)20t000000z.snapshot
+
+        The next snapshot is due at 2026-12-21T00:00:00Z, and removes 1 of these.
+        Any moment from 2026-12-14T00:00:00Z to 2026-12-20T08:49:00Z can be restored, but for these gaps:
+          2026-12-14T00:00:00Z to 2026-12-19T00:00:02Z
+
+        To restore
+          the newest snapshot                                          quorate restore orders
+          another snapshot                                             quorate restore orders --from SNAPSHOT
+          a moment from 2026-12-19T00:00:02Z to 2026-12-20T08:49:00Z   quorate restore orders --to-time 2026-12-20T08:49:00Z
+
+        """
+}

@@ -1,0 +1,265 @@
+internal import ArgumentParser
+internal import Glibc
+internal import Platform
+internal import Resources
+internal import TestSupport
+internal import Testing
+
+@testable internal import Commands
+@testable import Domain
+
+@Suite("The command line")
+struct CommandLineTests {
+    private func ending(_ arguments: String...) -> (status: CommandStatus, text: String) {
+        do {
+            _ = try Quorate.parseAsRoot(arguments)
+            return (.done, "")
+        } catch {
+            return Entry.ending(of: error)
+        }
+    }
+
+    @Test(
+        "A wrong command line ends with 2",
+        arguments: [
+            ["get", "xx"], ["get", "ec/"], ["get", "ec,es/a"], ["get", "ec/a", "b"], ["get", "--watch"], ["describe", "ec"],
+            ["describe", "xx/a"], ["get", "ec", "-o", "toml"], ["frobnicate"], ["plan"],
+            ["plan", "orders", "-f", "orders.yaml"],
+            ["run", "--listen", "7300"], ["run", "--listen", "0.0.0.0:7300"], ["run", "--listen", "unix:"],
+            ["run", "--log-level", "loud"], ["run", "--store", "127.0.0.1:2379"],
+            ["run", "--store", ""], ["run", "--join-listen", "[::]:7301"], ["run", "--join-listen", "fd00::1:7301"],
+            ["run", "--metrics-listen", "7303"], ["run", "--metrics-listen", "unix:/run/m.sock"],
+            ["apply"], ["completions", "tcsh"], ["restore"], ["endpoints"],
+            ["restore", "orders", "--to-revision", "0"], ["restore", "orders", "--to-revision", "7", "--before-delete", "/k"],
+            ["restore", "orders", "--before-delete", ""], ["restore", "orders", "--to-time", "noon"], ["delete", "ec"],
+            ["validate"],
+        ])
+    func wrong(arguments: [String]) {
+        do {
+            _ = try Quorate.parseAsRoot(arguments)
+            Issue.record("\(arguments) was taken")
+        } catch {
+            let ending = Entry.ending(of: error)
+            #expect(ending.status == .usage)
+            #expect(ending.text.hasPrefix("Error: "))
+        }
+    }
+
+    @Test(
+        "A right one is taken",
+        arguments: [
+            ["get"], ["get", "all"], ["get", "ec,es"], ["get", "ec/orders"], ["describe", "orders"], ["describe", "ec/orders"],
+            ["get", "ec"], ["get", "EtcdClusters", "orders", "-o", "json"], ["get", "es", "--watch"],
+            ["run", "specs/", "a.yaml"], ["run", "--join-listen", "[fd00::1]:7301"],
+            ["run", "--metrics-listen", "0.0.0.0:7303"], ["run", "--metrics-listen", "[::]:0"],
+            ["run", "--listen", "unix:/run/q.sock", "--store", "http://a:2379,https://b:2379", "--log-format", "json"],
+            ["restore", "orders", "--from", "file:///a", "--approve"], ["restore", "orders", "--to-revision", "7"],
+            ["restore", "orders", "--to-time", "2026-11-22T14:03:22Z", "--approve"],
+            ["restore", "orders", "--before-delete", "/k", "--from", "a"], ["plan", "-f", "orders.yaml"],
+            ["delete", "ec", "orders", "--yes"],
+            ["snapshot", "orders", "--wait"], ["apply", "-f", "a", "-f", "b"], ["completions", "fish"], ["version"],
+            ["endpoints", "orders"],
+        ])
+    func right(arguments: [String]) throws {
+        _ = try Quorate.parseAsRoot(arguments)
+    }
+
+    @Test("Every command has help with an example")
+    func help() {
+        func walk(_ command: any ParsableCommand.Type, _ path: [String]) {
+            let commands = command.configuration.subcommands + command.configuration.groupedSubcommands.flatMap(\.subcommands)
+            if commands.isEmpty {
+                let ending = Entry.ending(of: CleanExit.helpRequest(command))
+                #expect(ending.status == .done)
+                #expect(command.configuration.discussion.contains("Example"), "\(path)")
+                #expect(command.configuration.discussion.contains("quorate \(path.joined(separator: " "))"), "\(path)")
+                #expect(!command.configuration.abstract.isEmpty)
+            }
+            for command in commands { walk(command, path + [command._commandName]) }
+        }
+        walk(Quorate.self, [])
+    }
+
+    @Test("Errors end as they say")
+    func endings() {
+        #expect(Entry.ending(of: CommandError(.unsafe, "no")) == (.unsafe, "error: no\n"))
+        #expect(Entry.ending(of: CommandError.quietly(.usage)) == (.usage, ""))
+        #expect(Entry.ending(of: CancellationError()).status == .failed)
+        for (code, status) in [
+            (400, CommandStatus.usage), (422, .usage), (403, .unsafe), (404, .failed), (409, .failed), (500, .failed),
+        ] {
+            #expect(Entry.ending(of: RefusedRequest(code: code, reason: "", message: "m")) == (status, "error: m\n"))
+        }
+    }
+
+    @Test(
+        "Kinds by all of their names",
+        arguments: [
+            ("ec", ResourceKind.cluster), ("etcdcluster", .cluster), ("etcdclusters", .cluster), ("EtcdCluster", .cluster),
+            ("es", .snapshot),
+            ("etcdsnapshots", .snapshot), ("er", .restore), ("EtcdRestore", .restore), ("pods", nil),
+        ])
+    func kinds(name: String, kind: ResourceKind?) {
+        #expect(ResourceKind(argument: name) == kind)
+    }
+
+    @Test(
+        "Where a controller is",
+        arguments: [
+            ("http://127.0.0.1:7300", "http://127.0.0.1:7300/x"), ("http://127.0.0.1:7300/", "http://127.0.0.1:7300/x"),
+            ("127.0.0.1:7300", "http://127.0.0.1:7300/x"), ("localhost:7300", "http://localhost:7300/x"),
+            ("[::1]:7300", "http://[::1]:7300/x"), ("/run/q.sock", "http+unix://%2Frun%2Fq.sock/x"),
+            ("http+unix:///run/q s.sock", "http+unix://%2Frun%2Fq%20s.sock/x"),
+            ("unix:/run/q s.sock", "http+unix://%2Frun%2Fq%20s.sock/x"),
+            ("http+unix://%2Frun%2Fq.sock/", "http+unix://%2Frun%2Fq.sock/x"),
+        ])
+    func server(text: String, url: String) throws {
+        let address = try ServerAddress(text)
+        #expect(address.url("/x") == url)
+        #expect(address.description == text)
+    }
+
+    @Test("Without a word a controller listens where only its owner can ask")
+    func standardSocket() {
+        func paths(_ runtime: String?, _ service: String?, _ user: UInt32) -> [String] {
+            StandardSocket(runtimeDirectory: runtime, serviceDirectory: service, user: user).paths
+        }
+        let ofPerson = ["/run/user/7/quorate.sock", "/tmp/quorate-7/quorate.sock", "/run/quorate/quorate.sock"]
+        #expect(paths("/run/user/7", nil, 7) == ofPerson)
+        #expect(paths(nil, nil, 7)[0] == "/run/user/7/quorate.sock")
+        #expect(paths(nil, nil, 0) == ["/run/quorate/quorate.sock", "/tmp/quorate-0/quorate.sock"])
+        #expect(paths(nil, "/run/quorate:/run/more", 9)[0] == "/run/quorate/quorate.sock")
+    }
+
+    @Test("Where the system has no directory for a user, one is made that only they can open, and no other is taken")
+    func socketWithoutRuntimeDirectory() throws {
+        let root = try TemporaryDirectory()
+        let directory = "\(root.path)/quorate-\(getuid())"
+        let socket = StandardSocket(
+            runtimeDirectory: nil, serviceDirectory: "", user: getuid(), run: "\(root.path)/run", temporary: root.path)
+        func mode() -> mode_t {
+            var info = stat()
+            return unsafe lstat(directory, &info) == 0 ? info.st_mode & 0o777 : 0
+        }
+        #expect(try socket.toListen() == "unix:\(directory)/quorate.sock")
+        #expect(socket.toAsk() == "unix:\(directory)/quorate.sock")
+        #expect(mode() == 0o700)
+        unsafe chmod(directory, 0o755)
+        _ = try socket.toListen()
+        #expect(mode() == 0o700)
+        unsafe chmod(directory, 0o777)
+        #expect(throws: CommandError.self) { try socket.toListen() }
+        unsafe rmdir(directory)
+        unsafe symlink(root.path, directory)
+        #expect(throws: CommandError.self) { try socket.toListen() }
+    }
+
+    @Test(
+        "Where none is",
+        arguments: [
+            "", "127.0.0.1", "127.0.0.1:", "127.0.0.1:0", "127.0.0.1:70000", "127.0.0.1:+80", ":7300", "::1:7300",
+            "/", "run/q.sock", "ftp://a", "http://", "http://a/b", "http://a b", "http+unix://", "http+unix:///", "unix:",
+            "unix:/", "unix:run/q.sock",
+        ])
+    func serverNowhere(text: String) {
+        #expect(throws: CommandError.self) { try ServerAddress(text) }
+    }
+
+    @Test("Paths are shaped as Kubernetes shapes them")
+    func paths() {
+        #expect(ControllerClient.path("etcdclusters") == "/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters")
+        #expect(
+            ControllerClient.path("etcdclusters", "a/b", "plan")
+                == "/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters/a%2Fb/plan")
+    }
+
+    @Test("A stream is cut into lines wherever it is cut into parts")
+    func splitting() throws {
+        let text = Array("a\n\nbc\nd".utf8)
+        for cut in 0...text.count {
+            var splitter = LineSplitter(limit: 10)
+            let lines = try splitter.push(text[..<cut]) + splitter.push(text[cut...])
+            #expect(lines == [[0x61], [0x62, 0x63]])
+        }
+        var splitter = LineSplitter(limit: 2)
+        #expect(throws: CommandError.self) { try splitter.push([1, 2, 3]) }
+    }
+
+    @Test("A source is sent as a whole URI")
+    func sources() {
+        #expect(RestoreSource.uri(of: "file:///a") == "file:///a")
+        #expect(RestoreSource.uri(of: "/a/./b/../c") == "file:///a/c")
+        #expect(RestoreSource.uri(of: "c").hasPrefix("file:///"))
+    }
+
+    @Test("validate counts files, objects and errors; a file that is not there is one")
+    func validate() throws {
+        let good = try TemporaryFile(Samples.manifest)
+        let bad = try TemporaryFile(Samples.manifest + "  pused: true\n")
+        defer {
+            good.remove()
+            bad.remove()
+        }
+        let read = ManifestFiles.read([good.path])
+        #expect(Validate.summary(of: read) == "1 object in 1 file: valid")
+        let wrong = ManifestFiles.read([good.path, bad.path, "/nowhere.yaml"])
+        #expect(wrong.objects.count == 1)
+        #expect(wrong.errors.count == 2 && wrong.errors[1] == "/nowhere.yaml: No such file or directory")
+        #expect(Validate.summary(of: wrong) == "2 errors in 3 files")
+        // A time zone is looked up where there is a database of them.
+        let zoned = try TemporaryFile(
+            "apiVersion: quorate.dev/v1alpha1\nkind: EtcdCluster\nmetadata: {name: a}\nspec:\n  backup:\n"
+                + "    schedule: \"0 3 * * *\"\n    timeZone: Europe/Berln\n")
+        defer { zoned.remove() }
+        #expect(ManifestFiles.read([zoned.path]).errors.isEmpty)
+        let known = ManifestFiles.read([zoned.path], knowsZone: { $0 == "Europe/Berln" })
+        #expect(known.errors.isEmpty && known.objects.count == 1)
+        let unknown = ManifestFiles.read([zoned.path], knowsZone: { _ in false })
+        let place = #"\#(zoned.path):7:15: spec.backup.timeZone: "Europe/Berln": is not a time zone of this machine"#
+        #expect(unknown.objects.isEmpty && unknown.errors.count == 1 && unknown.errors[0].hasPrefix(place))
+    }
+
+    @Test("The machine's time zones are the files of its database, and nothing beside it")
+    func zones() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try disk.makeDirectory("/zones/Europe")
+        let file = try disk.open("/zones/Europe/Text", .create)
+        try file.write(Array("no zone".utf8), at: 0)
+        try file.close()
+        let zones = Zones(disk: disk, directory: "/zones")
+        #expect(zones.knows("UTC") && !zones.knows("Europe/Text") && !zones.knows("Europe") && !zones.knows("Europe/None"))
+        #expect(!zones.knows("../zones/Europe/Text"))
+        guard let machine = Zones.machine() else { return }
+        #expect(machine.knows("Europe/Berlin") && !machine.knows("Europe/Berln"))
+    }
+
+    @Test("What deleting means")
+    func deleting() {
+        var cluster = Samples.cluster()
+        #expect(Delete.meaning(of: cluster).contains("keep their data"))
+        cluster.spec.deletionPolicy = .delete
+        #expect(Delete.meaning(of: cluster).contains("for good"))
+    }
+
+    @Test("Deleting tells of a file that stays")
+    func deletingWithFile() throws {
+        var cluster = Samples.cluster()
+        #expect(Delete.file(of: cluster) == nil)
+        cluster.metadata.annotations[SpecFileNote.annotation] = SpecFileNote(file: "/specs/orders.yaml", line: 3).text
+        let text = try #require(Delete.file(of: cluster))
+        #expect(text.contains("/specs/orders.yaml stays") && text.contains("does not come back by itself"))
+    }
+
+    @Test("One object in two files is an error that names both, and neither gives it")
+    func collision() throws {
+        let files = try [TemporaryFile(Samples.manifest), TemporaryFile("# a copy\n" + Samples.manifest)]
+        defer { files.forEach { $0.remove() } }
+        let read = ManifestFiles.read(files.map(\.path))
+        #expect(read.objects.isEmpty && read.errors.count == 1)
+        #expect(
+            read.errors[0].hasPrefix(
+                "\(files[1].path):5:9: metadata.name: EtcdCluster \"orders\" is in \(files[0].path):4 already"))
+        // One file that is named twice is one file.
+        #expect(ManifestFiles.read([files[0].path, files[0].path]).objects.count == 1)
+    }
+}

@@ -1,0 +1,90 @@
+import Backups
+import ClusterState
+import EmbeddedStore
+import FakeKubernetes
+import KubernetesClient
+import ManifestGenerator
+import Operator
+import Platform
+import Resources
+import Runtimes
+import TestSupport
+import Testing
+import YAML
+
+@testable import Commands
+@testable import Domain
+@testable import KubernetesOperator
+@testable import PKI
+@testable import Rendering
+
+/// What an operator keeps outside its own pod and namespace.
+@Suite struct OperatorStateTests {
+    private let clock = TestClock.skippingSleeps(uptime: .seconds(1000))
+    private let server: FakeKubernetes
+    private let cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+
+    init() { self.server = FakeKubernetes(clock: self.clock) }
+
+    /// A freshly installed operator: an empty store and a key file of its own.
+    private func install(keepsCopy: Bool = true, disk: SimulatedDisk, store: EmbeddedStore) -> ClusterAuthorities {
+        let secret = KeysSecret(client: KubernetesClient(self.server, clock: self.clock))
+        return ClusterAuthorities(
+            store: store, keyFile: "/key", disk: disk, clock: self.clock, keysSecret: keepsCopy ? secret : nil)
+    }
+
+    @Test(
+        "A reinstalled operator goes on with the cluster's CA and passwords, also those of an earlier version",
+        arguments: [true, false])
+    func reinstalled(wasEarlierVersion: Bool) async throws {
+        let (one, two) = (SimulatedDisk(seed: 1), SimulatedDisk(seed: 2))
+        let stores = [
+            try await EmbeddedStore.open(directory: "/s", disk: one), try await EmbeddedStore.open(directory: "/s", disk: two),
+        ]
+        let (first, ends) = (
+            self.install(keepsCopy: !wasEarlierVersion, disk: one, store: stores[0]), self.clock.now() + .seconds(9000)
+        )
+        try await first.make(for: self.cluster, ends: ends, signs: true)
+        try await first.keep(["secret"], of: self.cluster)
+        if wasEarlierVersion { try await self.install(disk: one, store: stores[0]).synchronize(self.cluster) }
+
+        let second = self.install(disk: two, store: stores[1])
+        self.server.disturb { _, _ in .refused(status: 403, reason: "Forbidden") }
+        await #expect(throws: ActionError.self) { try await second.synchronize(self.cluster) }
+        await #expect(throws: ActionError.self) { try await second.make(for: self.cluster, ends: ends, signs: true) }
+        self.server.disturb(nil)
+        try await second.synchronize(self.cluster)
+        let issued = try await second.issue(to: "orders-1", hosts: [], of: self.cluster, ends: ends)
+        #expect(try await first.list(of: self.cluster).map(\.id) == [issued.mark.authority])
+        #expect(try await second.keptPasswords(of: self.cluster) == ["secret"])
+        try await second.removeAll(of: self.cluster)
+        #expect(self.server.objects(.secret, "default").isEmpty)
+        for store in stores { try await store.close() }
+    }
+
+    @Test("With the installation's volumes, the default backup directory outlives the pod and nothing else does")
+    func volumes() throws {
+        let deployment = try #require(Manifests.documents(of: "install.yaml").first { $0["kind"] == "Deployment" })
+        let mounts = OperatorPod(try #require(deployment["spec"]?["template"])).mounts
+        #expect(mounts.isDurable(Places(self.cluster, base: "/data/controller").backups.path))
+        #expect(!["/data/controller/backups-old", "/data/orders", "/tmp"].contains(where: mounts.isDurable))
+    }
+
+    private static let helm = (ProcessEnvironment.variable("PATH") ?? "").split(separator: ":").map { "\($0)/helm" }
+        .first { (try? RealDisk().stat($0)) != nil }
+
+    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "helm is not on PATH"))
+    func chart() async throws {
+        let output = try await Command.run(
+            try #require(Self.helm), ["template", "quorate", "\(Manifests.directory)/chart", "--namespace", "quorate-system"])
+        func objects(_ text: String) -> Set<String> {
+            let plain = text.replacing("  annotations:\n    helm.sh/resource-policy: keep\n", with: "")
+            let documents = Node.read(yaml: Array(plain.utf8)).compactMap(\.root).filter {
+                $0["kind"] != nil && $0["kind"] != "Namespace"
+            }
+            return Set(documents.map { String(decoding: $0.json(), as: UTF8.self) })
+        }
+        let install = try #require(Installation.files(version: Version.number).first)
+        #expect(objects(output.text).symmetricDifference(objects(install.text)).map { $0.prefix(200) } == [])
+    }
+}

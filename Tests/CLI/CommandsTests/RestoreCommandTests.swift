@@ -1,0 +1,289 @@
+internal import Domain
+internal import NIOHTTP1
+internal import Platform
+internal import Resources
+internal import Synchronization
+internal import Testing
+
+@testable internal import Commands
+
+@Suite("What a person means with restore --approve")
+struct RestoreWishTests {
+    private static let moment = RestoreSource(target: .revision(7))
+
+    private static func restore(
+        _ name: String, age: Int, _ phase: RestorePhase, of source: RestoreSource = RestoreSource(), isApproved: Bool = true,
+        reason: String = ""
+    ) -> EtcdRestore {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.metadata.creationTimestamp = Samples.now - .seconds(age)
+        (restore.spec.source, restore.spec.approved) = (source, isApproved)
+        (restore.status.phase, restore.status.reason) = (phase, reason)
+        if restore.isOver { restore.status.completedAt = Samples.now - .seconds(age - 1) }
+        return restore
+    }
+
+    private static func wish(
+        _ restores: [EtcdRestore], as source: RestoreSource = RestoreSource(), ago: TimeSpan? = nil,
+        snapshots: [EtcdSnapshot] = [], _ change: (inout EtcdCluster) -> Void = { _ in }
+    ) -> String {
+        var cluster = Samples.cluster()
+        change(&cluster)
+        let wish = RestoreWish.read(
+            source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: Samples.now)
+        switch wish {
+        case .plan(let restore): return "plan \(restore.metadata.name)"
+        case .underWay(let restore): return "under way \(restore.metadata.name)"
+        case .done(let restore): return "done \(restore.metadata.name)"
+        case .unclear(let restore): return "unclear \(restore.metadata.name)"
+        case .late(let restore): return "late \(restore.metadata.name)"
+        case .new: return "new"
+        }
+    }
+
+    @Test("The same order is one order, while it is under way and just after")
+    func same() {
+        #expect(Self.wish([]) == "new")
+        #expect(Self.wish([Self.restore("a", age: 9, .restoring)]) == "under way a")
+        #expect(Self.wish([Self.restore("a", age: 9, .succeeded)]) == "done a")
+        #expect(Self.wish([Self.restore("a", age: 9, .failed)]) == "new", "it was not done")
+        #expect(Self.wish([Self.restore("a", age: 700, .succeeded)]) == "new", "that was another day's")
+        #expect(Self.wish([Self.restore("a", age: 9, .succeeded)], as: Self.moment) == "new", "that was another moment")
+        #expect(Self.wish([Self.restore("a", age: 9, .succeeded, of: Self.moment)], as: Self.moment) == "done a")
+    }
+
+    @Test("It is a new wish once something happened: quorum was lost again, or somebody took a snapshot")
+    func since() {
+        let done = [Self.restore("a", age: 99, .succeeded)]
+        #expect(
+            Self.wish(done) {
+                $0.status.phase = .quorumLost; $0.status.conditions[0].status = .false
+            } == "new")
+        #expect(Self.wish(done) { $0.status.conditions[0].lastTransitionTime = Samples.now - .seconds(5) } == "new")
+        #expect(Self.wish([Self.restore("a", age: 99, .growing)]) { $0.status.phase = .quorumLost } == "new")
+        var snapshot = EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))
+        (snapshot.status.phase, snapshot.status.completedAt) = (.succeeded, Samples.now - .seconds(50))
+        #expect(Self.wish(done, snapshots: [snapshot]) == "new")
+        snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
+        #expect(Self.wish(done, snapshots: [snapshot]) == "done a", "a schedule's own says nothing")
+    }
+
+    @Test("A plan that waits is approved by the words that it was asked for with; with --approve alone only if it is the last")
+    func plans() {
+        let (newest, other) = (
+            Self.restore("newest", age: 60, .awaitingApproval, isApproved: false),
+            Self.restore("other", age: 30, .awaitingApproval, of: Self.moment, isApproved: false)
+        )
+        #expect(Self.wish([newest]) == "plan newest")
+        #expect(Self.wish([newest, other]) == "unclear other")
+        #expect(Self.wish([newest, other], as: Self.moment) == "plan other")
+        let expired = Self.restore("old", age: 900, .failed, of: Self.moment, isApproved: false, reason: "Expired")
+        #expect(Self.wish([expired]) == "late old", "it may still be on the screen")
+        #expect(Self.wish([expired], as: Self.moment) == "new", "the words say it all")
+        let done = Self.restore("done", age: 9, .succeeded)
+        #expect(Self.wish([newest, done]) == "done done", "the plan was of the cluster before")
+        #expect(Self.wish([Self.restore("busy", age: 9, .stopping, of: Self.moment)]) == "unclear busy")
+    }
+
+    @Test("What was asked for with --to-time 2m is what it stood for then, when it is typed again")
+    func ago() {
+        let twoMinutes = TimeSpan(seconds: 120)
+        func time(_ age: Int) -> RestoreSource { RestoreSource(target: .time(Samples.now - .seconds(age + 120))) }
+        func restore(_ name: String, age: Int, _ phase: RestorePhase, isApproved: Bool = false) -> EtcdRestore {
+            var restore = Self.restore(name, age: age, phase, of: time(age), isApproved: isApproved)
+            restore.ago = twoMinutes
+            restore.status.report = Samples.restore().status.report
+            return restore
+        }
+        func wish(_ restores: [EtcdRestore], _ ago: TimeSpan? = twoMinutes) -> String {
+            Self.wish(restores, as: time(0), ago: ago)
+        }
+        let plan = restore("plan", age: 40, .awaitingApproval)
+        #expect(wish([plan]) == "plan plan")
+        #expect(wish([plan, restore("newer", age: 20, .awaitingApproval)]) == "plan newer")
+        #expect(wish([plan], nil) == "new", "a time says it all")
+        #expect(wish([plan], TimeSpan(seconds: 300)) == "new", "so do other words")
+        #expect(wish([restore("old", age: 900, .failed)]) == "late old", "the moment on the screen is shown again")
+        #expect(wish([restore("busy", age: 9, .restoring, isApproved: true)]) == "under way busy")
+        #expect(wish([restore("done", age: 9, .succeeded, isApproved: true)]) == "done done")
+        #expect(wish([restore("done", age: 700, .succeeded, isApproved: true)]) == "new")
+    }
+}
+
+@Suite("restore against a controller")
+struct RestoreCommandTests {
+    /// A controller that has one cluster, and keeps restores.
+    private final class Objects: Sendable {
+        private let stored: Mutex<[String: EtcdRestore]>
+        /// What becomes of a restore that is looked at.
+        private let advance: @Sendable (inout EtcdRestore) -> Void
+
+        init(_ restores: [EtcdRestore] = [], advance: @escaping @Sendable (inout EtcdRestore) -> Void) {
+            self.stored = Mutex(Dictionary(uniqueKeysWithValues: restores.map { ($0.metadata.name, $0) }))
+            self.advance = advance
+        }
+
+        var all: [EtcdRestore] { self.stored.withLock { $0.values.sorted { $0.metadata.name < $1.metadata.name } } }
+
+        func answer(_ request: FakeRequest) -> FakeAnswer {
+            let parts = request.path.split(separator: "/").map(String.init)
+            if parts.contains("etcdclusters") { return .ok(Samples.cluster().json()) }
+            if parts.last == "etcdsnapshots" { return .ok(#"{"metadata":{"resourceVersion":"7"},"items":[]}"#) }
+            return self.stored.withLock { stored in
+                if parts.last == "etcdrestores", request.method == .GET {
+                    let items = stored.values.map { String(decoding: $0.json(), as: UTF8.self) }.joined(separator: ",")
+                    return .ok(#"{"metadata":{"resourceVersion":"7"},"items":[\#(items)]}"#)
+                }
+                if request.method != .GET, var sent = try? EtcdRestore(json: request.body) {
+                    if request.method == .POST {
+                        guard stored[sent.metadata.name] == nil else { return .status(409, "AlreadyExists", "it is there") }
+                        sent.metadata.creationTimestamp = Samples.now
+                    }
+                    stored[sent.metadata.name] = sent
+                    return .ok(sent.json())
+                }
+                let name = parts[6]
+                guard var restore = stored[name] else { return .status(404, "NotFound", "no such restore") }
+                if request.method == .PATCH { restore.spec.approved = true } else { self.advance(&restore) }
+                stored[name] = restore
+                return .ok(restore.json())
+            }
+        }
+    }
+
+    private static func show(_ restore: inout EtcdRestore) {
+        let report = Samples.restore().status.report
+        if !restore.isOver { restore.status.phase = restore.spec.approved ? .succeeded : .awaitingApproval }
+        restore.status.report = report
+    }
+
+    @Test("The words that a plan prints carry out that plan")
+    func asPrinted() async throws {
+        let objects = Objects { Self.show(&$0) }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            let shown = Recorder()
+            #expect(await shown.run(["restore", "orders", "--to-revision", "7"], at: address) == .unsafe)
+            let plan = "orders-\(Samples.now.namePart)"
+            #expect(shown.notes.hasSuffix("  quorate restore orders --approve \(plan)\n"), "\(shown.notes)")
+            let done = Recorder()
+            #expect(await done.run(["restore", "orders", "--approve", plan], at: address) == .done)
+            #expect(done.out.contains("Moved aside"))
+            #expect(objects.all.map(\.spec.approved) == [true] && objects.all[0].spec.source.target == .revision(7))
+            // Given once more, it is answered with what it came to.
+            let again = Recorder()
+            #expect(await again.run(["restore", "orders", "--approve", plan], at: address) == .done)
+            #expect(again.notes.contains("not repeated") && again.out.contains("Moved aside"))
+            #expect(controller.requests.count { $0.method == .PATCH } == 1)
+        }
+    }
+
+    @Test("--to-time 2m, and the same with --approve: one moment, that of the plan")
+    func ago() async throws {
+        let shown = Timestamp(seconds: Samples.now.seconds - 500)
+        let objects = Objects { restore in
+            // As if the plan had been asked for some minutes ago.
+            if !restore.spec.approved { restore.spec.source.target = .time(shown) }
+            Self.show(&restore)
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            #expect(await Recorder().run(["restore", "orders", "--to-time", "2m"], at: address) == .unsafe)
+            let plan = "orders-\(Samples.now.namePart)"
+            let both = Recorder()
+            #expect(await both.run(["restore", "orders", plan, "--to-time", "2m", "--approve"], at: address) == .usage)
+            #expect(both.notes.contains("quorate restore orders --approve \(plan)"), "\(both.notes)")
+            let done = Recorder()
+            #expect(await done.run(["restore", "orders", "--to-time", "120s", "--approve"], at: address) == .done)
+            #expect(done.notes.contains("This approves the plan \(plan), as it was shown: "), "\(done.notes)")
+            #expect(objects.all.map(\.spec.source.target) == [.time(shown)] && objects.all.map(\.spec.approved) == [true])
+        }
+    }
+
+    @Test("--approve alone does not restore the newest snapshot where another plan was shown")
+    func unclear() async throws {
+        let objects = Objects { Self.show(&$0) }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            #expect(await Recorder().run(["restore", "orders", "--to-revision", "7"], at: address) == .unsafe)
+            let recorder = Recorder()
+            #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .unsafe)
+            #expect(recorder.notes.contains("quorate restore orders --approve orders-\(Samples.now.namePart)"))
+            #expect(objects.all.map(\.spec.approved) == [false])
+        }
+    }
+
+    @Test("Typed twice, it is done once")
+    func twice() async throws {
+        let objects = Objects { restore in
+            Self.show(&restore)
+            restore.status.completedAt = Samples.now
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            for words in ["A new order", "did this 0s ago"] {
+                let recorder = Recorder()
+                #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .done)
+                #expect(recorder.notes.contains(words) && recorder.out.contains("Moved aside"), "\(recorder.notes)")
+            }
+            #expect(objects.all.count == 1)
+        }
+    }
+
+    @Test("A plan that no longer holds is not carried out: the new one is shown with its name")
+    func outdated() async throws {
+        let objects = Objects { restore in
+            guard restore.spec.approved else { return Self.show(&restore) }
+            (restore.status.phase, restore.status.reason) = (.failed, "Outdated")
+            restore.status.message = "Not carried out: the snapshot is gone."
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            #expect(await Recorder().run(["restore", "orders"], at: address) == .unsafe)
+            let recorder = Recorder()
+            let plan = "orders-\(Samples.now.namePart)"
+            #expect(await recorder.run(["restore", "orders", "--approve", plan], at: address) == .unsafe)
+            #expect(
+                recorder.notes.contains("the snapshot is gone")
+                    && recorder.notes.contains("This is what the same restore would do now")
+            )
+            #expect(recorder.notes.hasSuffix("--approve \(plan)-2\n"))
+        }
+    }
+
+    @Test("Ctrl-C withdraws what has not begun, and says so; what has begun goes on", arguments: [false, true])
+    func withdrawn(hasBegun: Bool) async throws {
+        let objects = Objects { if hasBegun { $0.status.phase = .stopping } }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            let recorder = Recorder(waits: 2)
+            #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .failed)
+            #expect(recorder.notes.contains(hasBegun ? "has begun, and goes on" : "was withdrawn before it had begun"))
+            #expect(objects.all.map(\.status.phase) == [hasBegun ? .stopping : .failed])
+            #expect(objects.all.map(\.status.reason) == [hasBegun ? "" : "Withdrawn"])
+        }
+    }
+
+    @Test("A plan of another cluster, or none, is not approved")
+    func unknown() async throws {
+        var other = Samples.restore()
+        other.spec.clusterRef = "payments"
+        let objects = Objects([other]) { _ in }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { controller, address in
+            for name in ["orders-1", "nothing"] {
+                let recorder = Recorder()
+                #expect(await recorder.run(["restore", "orders", "--approve", name], at: address) == .usage)
+                #expect(recorder.notes.contains("orders has no plan \(name)"))
+            }
+            #expect(await Recorder().run(["restore", "orders", "x", "--to-revision", "7"], at: address) == .usage)
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import Domain
+import Drills
+import Platform
+import Resources
+import Testing
+import YAML
+
+@Suite struct ClusterCopyTests {
+    private static func original() -> EtcdCluster {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        cluster.metadata.uid = "u"
+        cluster.spec.replicas = 5
+        cluster.spec.runtime.process.dataDirectory = "/srv/orders"
+        cluster.spec.engine.binaryDirectory = "bin"
+        var backup = BackupSpec()
+        backup.store.directory = DirectoryStoreSpec(path: "/srv/backups")
+        cluster.spec.backup = backup
+        cluster.spec.auth = AuthSpec(rootPasswordFile: "root")
+        cluster.spec.deletionPolicy = .delete
+        return cluster
+    }
+
+    /// What the copy's controller writes and removes must not be in the bucket of the original.
+    @Test func aCopyKeepsItsSnapshotsBesideIt() {
+        var original = Self.original()
+        original.spec.backup?.store = BackupStoreSpec()
+        original.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd-backups")
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
+        let store = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }.cluster.spec.backup?.store
+        #expect(store?.directory?.path == "/tmp/d/backups" && store?.s3 == nil)
+    }
+
+    /// Nothing of a copy may be where the original is.
+    @Test func aCopySharesNothing() {
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
+        let (copy, notes) = Self.original().copy(forDrill: spec, in: "/tmp/d", from: "file:///s") { "/base/\($0)" }
+        #expect(copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
+        #expect(copy.spec.backup?.store.directory?.path == "/tmp/d/backups")
+        #expect(copy.spec.bootstrap?.restore?.from == "file:///s")
+        #expect(copy.spec.engine.binaryDirectory == "/base/bin" && copy.spec.auth?.rootPasswordFile == "/base/root")
+        #expect(copy.spec.replicas == 5)
+        #expect(copy.metadata.uid.isEmpty)
+        #expect(notes.isEmpty)
+        #expect(!copy.specDocument.yaml().contains("/srv"))
+    }
+
+    /// The copy's controller would wait for ever for machines or pods.
+    @Test(arguments: RuntimeKind.allCases) func aCopyRunsOnThisMachine(_ kind: RuntimeKind) {
+        var original = Self.original()
+        switch kind {
+        case .processes: break
+        case .hosts: original.spec.runtime.hosts = HostsSpec()
+        case .pods: original.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        }
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
+        let (copy, notes) = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
+        #expect(copy.spec.runtime.kind == .processes && copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
+        #expect(notes.contains { $0.contains("processes of one machine") } == (kind != .processes))
+    }
+
+    @Test func goingBackToAMomentNeedsAnArchive() {
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.restore])
+        let (copy, notes) = Self.original().copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
+        #expect(copy.spec.backup?.archive != nil)
+        #expect(copy.spec.bootstrap == nil)
+        #expect(notes.count == 1)
+    }
+}
+
+@Suite struct DrillScheduleTests {
+    private static func drill() -> EtcdDrill {
+        var drill = EtcdDrill(metadata: ObjectMeta(name: "a"), spec: EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp]))
+        drill.spec.schedule = "0 5 * * *"
+        drill.metadata.creationTimestamp = Timestamp(rfc3339: "2026-11-01T06:00:00Z")
+        return drill
+    }
+
+    @Test(arguments: [
+        ("2026-11-02T04:59:59Z", false, "2026-11-02T05:00:00Z"), ("2026-11-02T05:00:00Z", true, "2026-11-03T05:00:00Z"),
+        // Several times passed: one drill.
+        ("2026-11-09T12:00:00Z", true, "2026-11-10T05:00:00Z"),
+    ])
+    func isDueOnce(now: String, isDue: Bool, next: String) throws {
+        let drill = Self.drill()
+        let now = try #require(Timestamp(rfc3339: now))
+        let scheduled = drill.scheduled(at: now, in: .utc)
+        #expect((scheduled.status.lastScheduledTime != nil) == isDue)
+        #expect(scheduled.status.nextScheduledTime?.description == next)
+        let again = scheduled.scheduled(at: now, in: .utc)
+        #expect(again.status.lastScheduledTime == scheduled.status.lastScheduledTime)
+    }
+
+    @Test func aSuspendedOneRests() throws {
+        var drill = Self.drill()
+        drill.spec.suspend = true
+        let now = try #require(Timestamp(rfc3339: "2026-11-09T12:00:00Z"))
+        #expect(drill.scheduled(at: now, in: .utc).status.lastScheduledTime == nil)
+        #expect(drill.scheduled(at: now, in: .utc).status.nextScheduledTime == nil)
+    }
+}

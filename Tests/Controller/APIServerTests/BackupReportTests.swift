@@ -1,0 +1,22 @@
+import NIOHTTP1
+import Testing
+import YAML
+
+@testable import APIServer
+
+@Suite("Backups over HTTP")
+struct BackupReportTests {
+    @Test("They are read, and nothing else")
+    func read() async throws {
+        try await Server.run { server async throws in
+            let path = "\(Server.clusters)/orders/backups"
+            #expect(try await server.get(path).code == 404)
+            _ = try await server.send(.POST, Server.clusters, clusterText("orders"))
+            let answer = try await server.get(path)
+            #expect(answer.code == 200 && answer.json["notes"]?.sequence?.first?.string == "orders", "\(answer.text)")
+            #expect(try await server.send(.POST, path, "{}").code == 405)
+            #expect(try await server.get("\(path)?watch=true").code == 400)
+            #expect(try await server.get("\(Server.snapshots)/x/backups").code == 404)
+        }
+    }
+}

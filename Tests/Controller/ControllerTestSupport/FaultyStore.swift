@@ -1,0 +1,31 @@
+public import EtcdAPI
+public import EtcdWire
+internal import Synchronization
+
+/// A store whose transactions can be lost, before or after they happened.
+public final class FaultyStore: ForwardingStore {
+    public enum Fault: Sendable { case request, reply }
+
+    private let store: any StoreClient
+    private let fault = Mutex<Fault?>(nil)
+
+    public init(_ store: any StoreClient) { self.store = store }
+
+    public func failNext(_ fault: Fault) { self.fault.withLock { $0 = fault } }
+
+    public func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse {
+        let fault = self.fault.withLock { fault -> Fault? in
+            // A question is not what was meant.
+            guard !request.success.isEmpty else { return nil }
+            defer { fault = nil }
+            return fault
+        }
+        let lost = EtcdError(.unavailable, "connection lost")
+        if fault == .request { throw lost }
+        let response = try await self.store.txn(request)
+        if fault == .reply { throw lost }
+        return response
+    }
+
+    public func upstream() -> any StoreClient { self.store }
+}

@@ -1,0 +1,236 @@
+import Domain
+import EtcdAPI
+import EtcdWire
+import Platform
+import Resources
+import Runtimes
+import Testing
+
+@testable import ClusterState
+@testable import Operator
+@testable import Planning
+@testable import WALArchive
+
+@Suite("A refusal is an answer")
+struct AccessTests {
+    private static func settled(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
+        var play = Play(replicas: 3) { spec in
+            spec.engine.type = .etcd
+            spec.recovery.quorumLossMode = .automatic
+            spec.recovery.quorumLossWaitFor = .seconds(5)
+            spec.recovery.memberLossReplaceAfter = .seconds(5)
+            change(&spec)
+        }
+        #expect(play.run { $0.isSettled })
+        play.actions = []
+        return play
+    }
+
+    private static func condition(_ type: String, _ play: Play) -> Condition? {
+        play.status.conditions.first { $0.type == type }
+    }
+
+    @Test("etcd with users that tells the controller nothing is neither restarted, nor changed, nor restored")
+    func nothingTold() {
+        var play = Self.settled()
+        let voters = play.voters
+        play.model.agreements[0].users = .forAll
+        play.cluster.spec.replicas = 5
+        for _ in 0..<300 {
+            let decision = play.step()
+            #expect(decision.restores.isEmpty && decision.action == nil, "\(decision.why)")
+        }
+        let isWritten = play.model.put()
+        #expect(isWritten && play.voters == voters)
+        #expect(play.status.readyReplicas == 3 && play.status.phase != .quorumLost)
+        #expect(Self.condition("AuthenticationRequired", play)?.status == .true)
+        #expect(Self.condition("AuthenticationRequired", play)?.message.contains("spec.auth") == true)
+        // A refused read takes a quorum too.
+        #expect(Self.condition("Quorate", play)?.status == .true && Self.condition("Available", play)?.status == .true)
+        #expect(Planner.plan(play.input).steps.isEmpty)
+
+        // What ended is started on its own data, whoever is let in.
+        play.model.change("orders-2") { $0.pid = nil }
+        #expect(play.run { $0.model[memberNamed: "orders-2"]?.pid != nil })
+        #expect(play.actionNames == ["Start"])
+
+        play.model.agreements[0].users = .off
+        #expect(play.run { $0.isSettled })
+        #expect(Self.condition("AuthenticationRequired", play)?.status == .false)
+    }
+
+    @Test("Without a quorum behind it, a refusing member is left to a person")
+    func quorumLost() {
+        var play = Self.settled()
+        play.model.agreements[0].users = .forAll
+        for name in ["orders-2", "orders-3"] { play.model.change(name) { ($0.pid, $0.data) = (nil, .lost) } }
+        for _ in 0..<200 {
+            let decision = play.step()
+            #expect(decision.restores.isEmpty && decision.action == nil, "\(decision.why)")
+        }
+        #expect(play.status.phase == .quorumLost && Self.condition("Quorate", play)?.status == .false)
+        #expect(play.status.blocked.contains { $0.action == "Restore" && $0.reason.contains("orders-1 runs, and refuses") })
+    }
+
+    @Test("Where etcd refuses changes alone, none of members is begun, and the rest goes on")
+    func changesRefused() {
+        var play = Self.settled { $0.maintenance.compaction = .periodic(retention: .seconds(60)) }
+        play.model.agreements[0].users = .forChanges
+        for _ in 0..<100 {
+            play.step()
+            play.model.put()
+        }
+        #expect(play.status.phase == .running && play.status.readyReplicas == 3)
+        #expect(play.status.blocked.isEmpty, "\(play.status.blocked)")
+        #expect(Set(play.actionNames) == ["Compact"])
+        #expect(Self.condition("AuthenticationRequired", play)?.status == .true)
+
+        play.cluster.spec.replicas = 5
+        play.model.change("orders-3") { $0.isHung = true }
+        for _ in 0..<100 { play.step() }
+        #expect(Set(play.actionNames) == ["Compact"], "\(play.actionNames)")
+        #expect(play.status.operation == nil)
+        #expect(play.status.blocked.contains { $0.action == "Change members" && $0.reason.contains("user name is empty") })
+
+        play.model.change("orders-3") { $0.isHung = false }
+        play.model.agreements[0].users = .off
+        #expect(play.run { $0.isSettled })
+    }
+
+    @Test("Another cluster's answer at a member's port does not make that member a lost or a former one")
+    func stranger() {
+        var play = Self.settled()
+        let (voters, id) = (play.voters, play.model[memberNamed: "orders-2"]?.memberID)
+        play.model.change("orders-2") { $0.stranger = 0xbad }
+        for _ in 0..<200 { play.step() }
+        #expect(play.actions.isEmpty, "\(play.actionNames)")
+        #expect(play.voters == voters && play.model.movedAside.isEmpty)
+        #expect(Self.condition("ClusterIDMismatch", play)?.status == .true)
+        #expect(play.status.members[1].errors.first?.contains("another cluster, bad, answers") == true)
+        // Not even when all of them are out of sight.
+        for name in ["orders-1", "orders-3"] { play.model.change(name) { $0.stranger = 0xbad } }
+        for _ in 0..<200 {
+            let decision = play.step()
+            #expect(decision.restores.isEmpty && decision.action == nil, "\(decision.why)")
+        }
+        for name in ["orders-1", "orders-2", "orders-3"] { play.model.change(name) { $0.stranger = nil } }
+        #expect(play.run { $0.isSettled })
+        #expect(play.model[memberNamed: "orders-2"]?.memberID == id && play.actions.isEmpty)
+    }
+
+    @Test("Who is refused as a user is told from who is not reached, or shows a wrong certificate")
+    func errors() {
+        for error in [
+            EtcdError(.invalidArgument, "etcdserver: user name is empty"), EtcdError(.unknown, "auth: user name is empty"),
+            EtcdError(.unknown, "auth: user not found"), EtcdError(.permissionDenied, "etcdserver: permission denied"),
+            EtcdError(.unauthenticated, "etcdserver: invalid auth token"),
+        ] {
+            #expect(error.needsUser && !error.mayHaveHappened && error.reason == "Refused", "\(error)")
+            #expect(error.explanation.contains("etcd's users are on"))
+        }
+        for error in [
+            EtcdError(.unauthenticated, "the server is not trusted", isUnsent: true), EtcdError(.unavailable, "no answer"),
+            EtcdError(.unavailable, "connect: permission denied", isUnsent: true), EtcdError(.unknown, "user name is empty"),
+        ] {
+            #expect(!error.needsUser, "\(error)")
+        }
+    }
+
+    @Test("The hands tell a refusing member from a silent one, and find out whether it has a quorum", arguments: [false, true])
+    func observed(hasQuorum: Bool) async {
+        let refusal = EtcdError(.invalidArgument, "etcdserver: user name is empty")
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in throw refusal },
+            range: { request throws(EtcdError) in
+                // etcd asks its quorum first, unless the reader does without.
+                throw hasQuorum || request.serializable ? refusal : EtcdError(.deadlineExceeded, "no answer")
+            })
+        let observed = await Self.observe(connector)
+        #expect(observed.probes.map(\.isRefusal) == [true] && observed.probes.map(\.needsUser) == [true])
+        #expect(observed.probes.map(\.reachesQuorum) == [hasQuorum])
+        #expect(observed.membership == nil)
+    }
+
+    @Test("Users are noticed where etcd tells everybody how it is")
+    func observedChanges() async {
+        let refusal = EtcdError(.invalidArgument, "etcdserver: user name is empty")
+        for isOn in [false, true] {
+            let connector = FakeConnector(
+                status: { _ throws(EtcdError) in
+                    var status = StatusResponse()
+                    (status.header.memberID, status.leader, status.header.clusterID) = (7, 7, 9)
+                    return status
+                },
+                range: { _ throws(EtcdError) in
+                    if isOn { throw refusal }
+                    return RangeResponse()
+                })
+            let observed = await Self.observe(connector)
+            #expect(observed.probes.first?.status != nil)
+            #expect(observed.userRefusal == (isOn ? refusal.message : nil))
+        }
+    }
+
+    @Test(
+        "Members are asked whether authentication is enabled where the spec has auth", arguments: [false, true])
+    func observedAuthentication(isEnabled: Bool) async {
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in
+                var status = StatusResponse()
+                (status.header.memberID, status.leader, status.header.clusterID) = (7, 7, 9)
+                return status
+            },
+            range: { _ throws(EtcdError) in RangeResponse() }, authStatus: { _ throws(EtcdError) in isEnabled })
+        let observed = await Self.observe(connector, AuthSpec(rootPasswordFile: "/password"))
+        #expect(observed.userRefusal == nil && observed.isAuthEnabled == isEnabled)
+        #expect(await Self.observe(connector).isAuthEnabled == nil)
+    }
+
+    private static func observe(_ connector: FakeConnector, _ auth: AuthSpec? = nil) async -> ObservedCluster {
+        var spec = EtcdClusterSpec()
+        spec.auth = auth
+        let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
+        let hands = LiveHands(
+            runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock), clock: clock,
+            disk: disk)
+        return await hands.observe(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))
+    }
+}
+
+/// A machine on which one member runs, and on which nothing can be done.
+struct OneMember: Runtime {
+    private static let refusal = RuntimeError(.refused, "the test does nothing to it")
+    var isThere = true
+
+    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) { throw Self.refusal }
+    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+        guard self.isThere else { return [] }
+        let place = MemberPlace(
+            name: "orders-1", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/orders-1")
+        return [MemberProcess(place: place, pid: 1, startedAt: nil, data: .present, engine: .etcd)]
+    }
+    func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] { try await self.members(of: cluster) }
+    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] { [] }
+    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> { [] }
+    func provision(
+        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberPlace { throw Self.refusal }
+    func secure(
+        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+    ) async throws(RuntimeError) { throw Self.refusal }
+    func start(
+        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+    ) async throws(RuntimeError) -> MemberProcess { throw Self.refusal }
+    func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) { throw Self.refusal }
+    func retire(
+        _ member: String, of cluster: ClusterPlace, label: String
+    ) async throws(RuntimeError) -> String? { throw Self.refusal }
+    func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) { throw Self.refusal }
+    func release(_ cluster: ClusterPlace) async throws(RuntimeError) { throw Self.refusal }
+    func needsData(
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+    ) async throws(RuntimeError) -> DataWish? { throw Self.refusal }
+    func fill(
+        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+    ) async throws(RuntimeError) { throw Self.refusal }
+}

@@ -1,0 +1,180 @@
+import Backups
+import CSQLite
+import Digests
+import Domain
+import EmbeddedStore
+import EtcdAPI
+import EtcdWire
+import FakeBackupStore
+import Glibc
+import Platform
+import Recovery
+import Resources
+import Runtimes
+import Testing
+
+@testable import ClusterState
+@testable import Operator
+@testable import WALArchive
+
+/// What the controller does in production to a bucket, which is in memory here: `Decide` is not asked.
+@Suite("The controller's hands on a bucket")
+struct BucketHandsTests {
+    @Test("Snapshots are taken into it, the old ones removed, and one is restored; while it is away, nothing is half done")
+    func life() async throws {
+        let machine = try await Machine()
+        defer { try? RealDisk().removeTree(machine.directory) }
+        var taken: [SnapshotManifest] = []
+        for name in ["orders-a", "orders-b", "orders-c"] { taken.append(try await machine.takeSnapshot(name)) }
+        #expect(taken.map(\.uri) == taken.map { "s3://etcd/default/orders/\($0.name).snapshot" })
+        #expect(taken.allSatisfy { $0.contents.keys == 9 && $0.labels.clusterID == "abc" })
+        #expect(await machine.listed == taken.map(\.name))
+
+        machine.bucket.files.fail { _, _ in .refusal(.unavailable) }
+        await #expect(throws: ActionError.self) { _ = try await machine.takeSnapshot("orders-d") }
+        await #expect(throws: ActionError.self) { try await machine.perform(.removeSnapshots([taken[0]])) }
+        machine.bucket.files.fail(nil)
+
+        #expect(try await machine.perform(.removeSnapshots(Array(taken[..<2]))) == .done)
+        #expect(await machine.listed == ["orders-c"])
+        let left = try machine.bucket.files.list("").map(\.name)
+        #expect(!left.contains { $0.contains("orders-a") || $0.contains("orders-b") || $0.contains("orders-d") }, "\(left)")
+
+        let built = try await machine.build(from: taken[2].uri)
+        #expect(built.snapshot == taken[2] && built.writtenBy.map { $0 >= taken[2].labels.takenAt } == true)
+        // The data was built in full, so the restore no longer needs the bucket.
+        machine.bucket.files.fail { _, _ in .refusal(.unavailable) }
+        try await machine.restore(built)
+        #expect(try RealDisk().stat("\(machine.directory)/data/orders/.restore") == nil)
+        let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
+        #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
+        #expect(try RealDisk().stat("\(machine.directory)/backups") == nil, "nothing of it is kept here")
+    }
+
+    @Test("A cluster begins with kine's table, from a path")
+    func table() async throws {
+        let machine = try await Machine()
+        defer { try? RealDisk().removeTree(machine.directory) }
+        let path = "\(machine.directory)/state.db"
+        try Self.writeTable(path)
+        var built = try await machine.build(from: path)
+        #expect(built.revision == 3 && built.snapshot?.name == "state.db" && built.snapshot?.labels.clusterID == "")
+        // What is gone when the restore needs it is built again.
+        built.staged = nil
+        try await machine.restore(built)
+        let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
+        #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 2)
+    }
+
+    /// Two keys, as kine writes them.
+    private static func writeTable(_ path: String) throws {
+        var opened: OpaquePointer?
+        let code = unsafe sqlite3_open(path, &opened)
+        try #require(code == SQLITE_OK)
+        let columns = "name, created, deleted, create_revision, prev_revision, lease, value"
+        let done = unsafe sqlite3_exec(
+            opened,
+            "CREATE TABLE kine (id INTEGER PRIMARY KEY, \(columns)); INSERT INTO kine (\(columns)) "
+                + "VALUES ('compact_rev_key', 1, 0, 0, 0, 0, ''), ('/a', 1, 0, 0, 0, 0, '1'), ('/b', 1, 0, 0, 0, 0, '2')",
+            nil, nil, nil)
+        unsafe sqlite3_close(opened)
+        try #require(done == SQLITE_OK)
+    }
+}
+
+/// A machine with a controller's hands, and a cluster whose snapshots are in a bucket.
+private struct Machine {
+    let directory: String
+    let bucket = HandsBucket()
+    private let hands: LiveHands
+    private let cluster: EtcdCluster
+
+    init() async throws {
+        var template = Array("/tmp/quorate-hands-XXXXXX".utf8CString)
+        let isMade = unsafe mkdtemp(&template) != nil
+        try #require(isMade)
+        self.directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let (clock, disk) = (SystemClock(), RealDisk())
+        let status: FakeConnector.Answer<StatusRequest, StatusResponse> = { _ throws(EtcdError) in
+            var status = StatusResponse()
+            status.header.clusterID = 0xabc
+            return status
+        }
+        var settings = ProcessRuntime.Settings()
+        settings.portDirectory = "\(self.directory)/ports"
+        self.hands = LiveHands(
+            runtime: ProcessRuntime(disk: disk, clock: clock, settings: settings),
+            connector: FakeConnector(status: status, image: try await Self.image()),
+            archives: LogArchives(disk: disk, clock: clock), clock: clock,
+            disk: BackupDisk(disk, stores: self.bucket, scratch: "\(self.directory)/fetched"), buckets: self.bucket,
+            boundsStoreWaits: false)
+
+        var spec = EtcdClusterSpec()
+        spec.backup = BackupSpec()
+        spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
+        var metadata = ObjectMeta(name: "orders")
+        metadata.uid = "u1"
+        metadata.annotations[baseDirectoryAnnotation] = self.directory
+        self.cluster = EtcdCluster(metadata: metadata, spec: spec)
+    }
+
+    /// What a member streams as its snapshot: a database of etcd's format with nine keys, and its hash.
+    private static func image() async throws -> [UInt8] {
+        let disk = SimulatedDisk(seed: 1)
+        let store = try await EmbeddedStore.open(directory: "/store", disk: disk)
+        for key in UInt8(1)...9 { _ = try await store.put(PutRequest(key: [key], value: [key])) }
+        try await store.close()
+        let image = try #require(try disk.contents(of: "/store/member/snap/db", limit: 1 << 24))
+        return image + SHA256.hash(image)
+    }
+
+    @discardableResult
+    func perform(_ action: Action) async throws -> Outcome { try await self.hands.perform(action, on: self.cluster) }
+
+    /// Builds the data of a restore, as the controller does before it stops any member.
+    func build(from source: String) async throws -> ResolvedTarget {
+        var question = TargetQuestion(asker: "r", target: .latest, snapshots: [], clusterID: "", from: source)
+        question.stagesData = true
+        let outcome = try await self.perform(.resolveTarget(question))
+        guard case .resolved(.restorable(let resolved)) = outcome else {
+            throw ActionError(action: "ResolveTarget", reason: "Test", message: "\(outcome)")
+        }
+        return resolved
+    }
+
+    func restore(_ built: ResolvedTarget) async throws {
+        try await self.perform(.provision(members: ["orders-1"], hosts: [:], security: nil))
+        var options = RestoreOptions(token: "t", sha256: built.snapshot?.sha256)
+        (options.staged, options.revision) = (built.staged, built.revision)
+        try await self.perform(.restore(member: "orders-1", uri: built.snapshot?.uri, options: options))
+    }
+
+    func takeSnapshot(_ name: String) async throws -> SnapshotManifest {
+        let labels = SnapshotLabels(
+            cluster: "orders", uid: "u1", clusterID: "", member: "orders-1", takenAt: SystemClock().now())
+        let outcome = try await self.perform(.takeSnapshot(name: name, labels: labels, endpoint: "http://127.0.0.1:1"))
+        guard case .snapshot(let manifest) = outcome else {
+            throw ActionError(action: "TakeSnapshot", reason: "Test", message: "\(outcome)")
+        }
+        return manifest
+    }
+
+    /// The snapshots that the hands see.
+    var listed: [String]? {
+        get async { await self.hands.observe(self.cluster).snapshots?.snapshots.map(\.name) }
+    }
+}
+
+/// The one store that there is.
+private struct HandsBucket: BackupStores {
+    let files = MemoryFiles(uri: "s3://etcd/default/orders")
+
+    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.files }
+
+    func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        guard uri == self.files.uri || uri.hasPrefix("\(self.files.uri)/") else {
+            throw BackupError(.refused, "\(uri): is in no store of this test")
+        }
+        return (self.files, String(uri.dropFirst(self.files.uri.count + 1)))
+    }
+}

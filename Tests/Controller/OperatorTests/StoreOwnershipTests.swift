@@ -1,0 +1,96 @@
+import Backups
+import Domain
+import Platform
+import Resources
+import Testing
+
+@testable import ClusterState
+@testable import Operator
+@testable import Planning
+
+@Suite("A cluster whose backup store is not its own")
+struct StoreOwnershipTests {
+    private static func condition(_ type: String, _ decision: Decision) -> Condition? {
+        decision.status.conditions.first { $0.type == type }
+    }
+
+    private static func newCluster() -> DecisionInput {
+        Play(replicas: 1) { spec in
+            spec.backup = BackupSpec()
+            spec.tls = TLSSpec()
+        }.input
+    }
+
+    @Test("A new cluster makes nothing, not even a CA, where a lost one has backups, and offers both choices")
+    func waits() throws {
+        var input = Self.newCluster()
+        #expect(decide(input).action != nil)
+        input.observed.snapshots?.conflict = .otherCluster(uid: "u1")
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.operation == nil && decision.status.token == nil)
+        let available = try #require(Self.condition("Available", decision))
+        #expect(available.status == .false && available.reason == "ExistingBackups")
+        let choices = ["--recover --approve", "--new-authority", "quorate restore orders", "spec.backup.supersedes: u1"]
+        for words in choices { #expect(available.message.contains(words), "\(available.message)") }
+        #expect(decision.events.map(\.reason) == ["ExistingBackups"])
+        input.cluster.status = decision.status
+        #expect(decide(input).events.isEmpty && input.cluster.trouble(at: input.now) == "Not available")
+        input.requests.restores = [EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))]
+        #expect(decide(input).restores.map(\.status.message) == [available.message])
+    }
+
+    @Test("A new cluster waits for a store that cannot be read, but not for a bucket that does not exist")
+    func unreadable() {
+        func decision(_ error: BackupError, hasBackup: Bool = true) -> Decision {
+            var input = Self.newCluster()
+            if !hasBackup { input.cluster.spec.backup = nil }
+            input.observed.snapshots = nil
+            input.observed.backupFailure = error.message
+            input.observed.storeTrouble = StoreTrouble(error, since: input.now)
+            return decide(input)
+        }
+        let (denied, slow) = (decision(BackupError(.denied, "no key")), decision(BackupError(.unavailable, "no response")))
+        #expect(denied.action == nil && Self.condition("Available", denied)?.reason == "BackupStoreUnreadable")
+        #expect(slow.action == nil && Self.condition("Available", slow)?.reason == "Creating")
+        #expect(decision(BackupError(.unavailable, "no bucket", isLasting: true)).action != nil)
+        #expect(decision(BackupError(.denied, "no key"), hasBackup: false).action != nil)
+    }
+
+    @Test("The spec makes the choice, and a cluster takes the store only once it is being created")
+    func choices() {
+        var cluster = Self.newCluster().cluster
+        #expect(Places(cluster).snapshotOwner.succession == .supersedes(nil))
+        cluster.spec.backup?.supersedes = "u1"
+        #expect(Places(cluster).snapshotOwner.succession == .supersedes("u1"))
+        cluster.spec.bootstrap = BootstrapSpec()
+        cluster.spec.bootstrap?.restore = RestoreSource(from: "/backups")
+        #expect(Places(cluster).snapshotOwner.succession == .supersedesAny && !Places(cluster).snapshotOwner.claimsStore)
+        cluster.status.token = "t"
+        #expect(Places(cluster).snapshotOwner.claimsStore)
+    }
+
+    @Test("A controller that has lost the store takes and removes no snapshot, and says so")
+    func lost() {
+        func request(_ name: String) -> EtcdSnapshot {
+            EtcdSnapshot(metadata: ObjectMeta(name: name), spec: EtcdSnapshotSpec(clusterRef: "orders"))
+        }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        #expect(play.run { $0.isSettled })
+        for name in ["a", "b"] {
+            play.model.put()
+            play.requests.snapshots = [request(name)]
+            #expect(play.run { $0.requests.snapshots.isEmpty })
+        }
+        play.cluster.spec.backup?.retention.keepLast = 1
+        var input = play.input
+        #expect(decide(input).action?.name == "RemoveSnapshot")
+        input.observed.snapshots?.conflict = .laterTerm(7)
+        input.requests.snapshots = [request("c")]
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.events.map(\.reason) == ["StoreOwnershipLost"])
+        let ready = Self.condition("BackupReady", decision)
+        #expect(ready?.status == .false && ready?.reason == "StoreOwnershipLost")
+        #expect(decision.snapshots.map(\.status.reason) == [EtcdSnapshotStatus.refusedByStore])
+        #expect(Self.condition("Available", decision)?.status == .true)
+    }
+}

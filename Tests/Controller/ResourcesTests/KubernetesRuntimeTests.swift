@@ -1,0 +1,82 @@
+import Domain
+import Resources
+import Testing
+import YAML
+
+@Suite struct KubernetesRuntimeTests {
+    /// With every field.
+    static let whole: KubernetesRuntimeSpec = {
+        guard let bytes = try? Repository.read("examples/kubernetes.yaml"),
+            case .cluster(let cluster)? = Manifest.read(bytes, file: "kubernetes.yaml").resources.first?.resource
+        else { return KubernetesRuntimeSpec() }
+        return cluster.spec.runtime.kubernetes ?? KubernetesRuntimeSpec()
+    }()
+
+    private static func read(_ lines: String) -> (spec: KubernetesRuntimeSpec?, errors: [String], warnings: [String]) {
+        let reading = Manifest.read(manifest("tls: {}\nruntime:\n  kubernetes:\n    \(lines)"))
+        guard case .cluster(let cluster)? = reading.resources.first?.resource else {
+            return (nil, reading.errors.map(\.description), reading.warnings.map(\.description))
+        }
+        return (cluster.spec.runtime.kubernetes, [], reading.warnings.map(\.description))
+    }
+
+    @Test func nothingMeansTheDefaults() {
+        let reading = Manifest.read(manifest("tls: {}\nruntime: {kubernetes: {}}"))
+        guard case .cluster(let cluster)? = reading.resources.first?.resource else {
+            Issue.record("\(reading.errors)")
+            return
+        }
+        #expect(reading.warnings == [] && cluster.spec.runtime.kubernetes == KubernetesRuntimeSpec())
+        #expect(cluster.spec.runtime.kind == .pods && cluster.podSelector == "quorate.dev/cluster=orders")
+        #expect(cluster.document["spec"]?["runtime"]?["process"] == nil)
+    }
+
+    @Test func partsAreAsInPods() {
+        #expect(Self.whole.resources?.json == #"{"limits":{"memory":"2Gi"},"requests":{"cpu":"500m","memory":"1Gi"}}"#)
+        #expect(Self.whole.imagePullSecrets?.json == #"[{"name":"registry"}]"#)
+        // Kubernetes sorts keys: that is no change.
+        let first = Self.read("tolerations: [{key: a, effect: NoSchedule}]")
+        let second = Self.read("tolerations: [{effect: NoSchedule, key: a}]")
+        #expect(first.spec != nil && first.spec == second.spec)
+        #expect(Self.read("resources: {requests: {cpu: 0.5}}").spec == Self.read("resources: {requests: {cpu: '0.5'}}").spec)
+    }
+
+    @Test(arguments: [
+        ("resources: {requests: {cpu: 2}, limits: {cpu: 500m}}", "requests 2 of cpu, which is more than its limit, 500m"),
+        ("resources: {requests: {memory: 1GB}}", "must be an amount such as 500m, 2 or 10Gi"),
+        ("tolerations: [{operator: equal}]", "must be Equal or Exists; did you mean Equal?"),
+        ("tolerations: [{efect: NoSchedule}]", "did you mean effect?"),
+        ("topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: DoNotSchedule}]", "[0].topologyKey: required"),
+        ("storage: {size: 10}", "must be 64Mi or more"),
+        ("imagePullSecrets: [registry]", "must be a mapping"),
+        ("clientService: {type: loadbalancer}", "did you mean LoadBalancer?"),
+    ])
+    func errorsHelp(lines: String, message: String) {
+        let errors = Self.read(lines).errors
+        #expect(errors.count == 1 && errors[0].contains(message), "\(errors)")
+    }
+
+    @Test func whatCannotBeMeantIsTold() {
+        let warnings = Self.read("resources: {limits: {memory: 512m}}").warnings
+        #expect(warnings.count == 1 && warnings[0].contains("did you mean 512Mi?"), "\(warnings)")
+        #expect(Self.read("storage: {size: 3Gi}").warnings.first?.contains("claims of 3Gi are soon full") == true)
+        let open = Manifest.read(manifest("runtime: {kubernetes: {}}")).warnings
+        #expect(open.count == 1 && open[0].description.contains("add tls: {}"))
+        let kept = Manifest.read(manifest("tls: {}\nruntime: {kubernetes: {}}\nbackup: {}")).warnings
+        #expect(kept.count == 1 && kept[0].description.contains("keep snapshots in a bucket"))
+    }
+
+    @Test func podsAreTheDefaultOnKubernetes() {
+        var runtime = RuntimeSpec()
+        runtime.complete(from: nil)
+        #expect(runtime.kind == .processes)
+        runtime.completeOnKubernetes()
+        #expect(runtime.kubernetes == KubernetesRuntimeSpec())
+        var (hosts, again) = (RuntimeSpec(), RuntimeSpec())
+        hosts.hosts = HostsSpec()
+        hosts.completeOnKubernetes()
+        #expect(hosts.kind == .hosts)
+        again.complete(from: runtime)
+        #expect(again == runtime)
+    }
+}

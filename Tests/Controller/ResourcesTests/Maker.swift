@@ -1,0 +1,496 @@
+import Domain
+import Platform
+import Resources
+
+/// Makes values of every type with every field set now and then, all of it out of a seed.
+struct Maker {
+    private var random: SeededRandom
+
+    init(seed: UInt64) {
+        self.random = SeededRandom(seed: seed)
+    }
+
+    private mutating func pick<Element>(_ elements: [Element]) -> Element {
+        elements[Int.random(in: 0..<elements.count, using: &self.random)]
+    }
+
+    private mutating func maybe<Value>(_ make: (inout Maker) -> Value) -> Value? {
+        self.random.chance(0.6) ? make(&self) : nil
+    }
+
+    private mutating func list<Value>(_ make: (inout Maker) -> Value) -> [Value] {
+        (0..<Int.random(in: 0...3, using: &self.random)).map { _ in make(&self) }
+    }
+
+    private mutating func text() -> String {
+        self.pick([
+            "", "a", "orders-1", "true", "1", "line\nline", "\u{0}\u{7F}", "\"'\\", "日本 😀",
+            "\u{2028}\u{FEFF}", "a: b # c", "~",
+        ])
+    }
+
+    private mutating func label() -> String {
+        self.pick(["a", "orders", "orders-2", "0x9", String(repeating: "n", count: 63)])
+    }
+    private mutating func bucket() -> S3StoreSpec {
+        var store = S3StoreSpec(bucket: self.pick(["abc", "etcd-backups", "a.b-c.d"]))
+        store.endpoint = self.maybe { $0.pick(["https://s3.example.com", "http://127.0.0.1:9000", "https://[::1]:1"]) }
+        store.prefix = self.maybe { $0.pick(["", "default/orders", "A_b.c"]) }
+        store.region = self.maybe { $0.pick(["auto", "eu-central-1"]) }
+        store.credentialsFile = self.maybe { $0.path() }
+        if store.credentialsFile == nil { store.credentialsSecret = self.maybe { SecretNameSpec(name: $0.label()) } }
+        store.addressing = self.maybe { $0.pick(S3Addressing.allCases) }
+        store.caFile = self.maybe { $0.path() }
+        return store
+    }
+    private mutating func path() -> String {
+        self.pick(["./data", "/var/lib/x", "a b/ü", "-", "{}"])
+    }
+    private mutating func time() -> Timestamp {
+        Timestamp(
+            nanoseconds: self.pick([
+                0, 1, 1_795_000_000_123_456_789, -5, 1_700_000_000_000_000_000, 999_999_999,
+            ]))
+    }
+    private mutating func int<Number: FixedWidthInteger>() -> Number {
+        self.pick([0, 1, 1000, .max, .min, .max - 1])
+    }
+    private mutating func span() -> Duration {
+        .nanoseconds(
+            self.pick([
+                1_000_000_000, 1_500_000_000, 3_600_000_000_001, 90_061_000_000_000,
+                315_360_000_000_000_000,
+            ]))
+    }
+
+    private mutating func target() -> RestoreTarget {
+        self.pick([
+            .latest, .revision(1), .revision(.max), .time(self.time()), .beforeDelete("/a/b"), .beforeDelete("日本 \\xff"),
+        ])
+    }
+
+    private mutating func metadata() -> ObjectMeta {
+        var meta = ObjectMeta(name: self.label())
+        meta.namespace = self.label()
+        meta.uid = self.text()
+        meta.resourceVersion = self.pick(["", "12"])
+        meta.generation = self.int()
+        meta.creationTimestamp = self.maybe { $0.time() }
+        meta.deletionTimestamp = self.maybe { $0.time() }
+        meta.finalizers = self.list { $0.text() }
+        for _ in 0..<3 {
+            meta.labels[self.pick(["a", "b.c", "example.com/x_y"])] = self.pick([
+                "", "v", "a.b-c", "true",
+            ])
+        }
+        for _ in 0..<3 { meta.annotations[self.pick(["a", "b.c", "example.com/x_y"])] = self.text() }
+        return meta
+    }
+
+    mutating func cluster() -> EtcdCluster {
+        var cluster = EtcdCluster(metadata: self.metadata(), spec: self.spec())
+        cluster.status = self.status()
+        return cluster
+    }
+
+    private mutating func certificateFiles() -> CertificateFiles {
+        CertificateFiles(certFile: self.path(), keyFile: self.path(), caFile: self.maybe { $0.path() })
+    }
+
+    private mutating func adoption(isInPods: Bool) -> AdoptSpec {
+        var adoption = AdoptSpec()
+        adoption.endpoints = ["http://127.0.0.1:2379", "https://[::1]:2379", "https://db-1:1"].prefix(self.pick([1, 3])).map(
+            \.self)
+        adoption.clusterID = self.maybe { $0.pick(["1", "cdf818194e3a8c32"]) }
+        adoption.inPlace = self.pick([true, false])
+        guard !isInPods else {
+            adoption.clientSecret = self.maybe { SecretNameSpec(name: $0.label()) }
+            adoption.authoritySecret = self.maybe { SecretNameSpec(name: $0.label()) }
+            adoption.passwordSecret = self.maybe { SecretKeySpec(name: $0.label()) }
+            return adoption
+        }
+        adoption.client = self.maybe { $0.certificateFiles() }
+        adoption.authority = self.maybe { CertificateFiles(certFile: $0.path(), keyFile: $0.path(), caFile: nil) }
+        adoption.passwordFile = self.maybe { $0.path() }
+        return adoption
+    }
+
+    private mutating func pods() -> KubernetesRuntimeSpec {
+        let whole = KubernetesRuntimeTests.whole
+        var pods = KubernetesRuntimeSpec()
+        pods.image = self.maybe { $0.pick(["quorate:1", "a.b:5000/c@sha256:00"]) }
+        pods.imagePullPolicy = self.maybe { $0.pick(ImagePullPolicy.allCases) }
+        pods.storage.size = self.pick([64 << 20, 10 << 30, 100_000_000_000, .max])
+        pods.storage.storageClass = self.maybe { $0.pick(["fast", "a.b-c"]) }
+        pods.resources = self.maybe { _ in whole.resources } ?? nil
+        pods.affinity = self.maybe { _ in whole.affinity } ?? nil
+        pods.topologySpreadConstraints = self.maybe { _ in whole.topologySpreadConstraints } ?? nil
+        pods.tolerations = self.maybe { _ in whole.tolerations } ?? nil
+        pods.imagePullSecrets = self.maybe { _ in whole.imagePullSecrets } ?? nil
+        pods.securityContext = self.maybe { _ in whole.securityContext } ?? nil
+        pods.priorityClassName = self.maybe { $0.label() }
+        pods.serviceAccountName = self.maybe { $0.label() }
+        for _ in 0..<2 { pods.nodeSelector[self.pick(["a", "example.com/x_y"])] = self.pick(["", "true"]) }
+        for _ in 0..<2 { pods.labels[self.pick(["a", "b.c"])] = self.pick(["", "v"]) }
+        for _ in 0..<2 { pods.annotations[self.pick(["a", "b.c"])] = self.text() }
+        pods.clientService.type = self.pick(ClientServiceSpec.Kind.allCases)
+        for _ in 0..<2 { pods.clientService.annotations[self.pick(["a", "b.c"])] = self.text() }
+        return pods
+    }
+
+    mutating func spec() -> EtcdClusterSpec {
+        var spec = EtcdClusterSpec()
+        spec.replicas = self.pick([1, 3, 8, 9])
+        spec.engine.type = self.pick([nil, .etcd, .native])
+        spec.engine.version = self.pick(
+            spec.engine.type == .native ? ["3.5", "3.6", "3.7"] : ["3.4", "3.5", "3.6", "3.7", "3.5.1", "3.4.23"])
+        spec.engine.binaryDirectory = self.maybe { $0.path() }
+        spec.runtime.process.host = self.pick([
+            "127.0.0.1", "::1", "localhost", "db-1.example.com", "fe80::1:2", "10.0.0.255",
+        ])
+        spec.runtime.process.dataDirectory = self.maybe { $0.path() }
+        spec.storage.quota = self.pick([1, 1023, 1 << 20, 2 << 30, .max, 1_000_000_000, 3 << 60])
+        spec.options.heartbeatInterval = .milliseconds(self.pick([1, 100, 999, 10_000]))
+        spec.options.electionTimeout = .milliseconds(50_000)
+        spec.options.snapshotCount = self.pick([1, 10_000, 1_000_000_000])
+        spec.options.maxRequestBytes = self.maybe { $0.pick([1024, 50 << 20]) }
+        spec.options.maxTxnOps = self.maybe { $0.pick([1, 1_000_000]) }
+        spec.options.watchProgressNotifyInterval = self.maybe { $0.pick([.milliseconds(100), .seconds(600)]) }
+        spec.options.extraArgs = self.list { $0.pick(["--log-level=warn", "--pre-vote"]) }
+        spec.tls = self.maybe { make in
+            var tls = TLSSpec()
+            tls.allowClearText = make.pick([true, false])
+            tls.certificateLifetime = make.pick([.seconds(30), .seconds(3600)])
+            tls.authorityLifetime = make.pick([.seconds(18_000), .seconds(87_600 * 3_600)])
+            let secret = CertificateFiles(secret: SecretNameSpec(name: make.label()))
+            tls.client = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
+            tls.peer = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
+            return tls
+        }
+        spec.auth = self.maybe { AuthSpec(rootPasswordFile: $0.path()) }
+        if self.random.chance(0.3) {
+            spec.runtime.kubernetes = self.pods()
+            if spec.auth != nil {
+                spec.auth = AuthSpec(rootPasswordSecret: SecretKeySpec(name: self.label()))
+            }
+        } else if spec.tls != nil {
+            spec.runtime.hosts = self.maybe { make in
+                var hosts = HostsSpec()
+                hosts.names = make.list { $0.label() }
+                hosts.spreadBy = make.pick(["zone", "rack"])
+                return hosts
+            }
+        }
+        if spec.runtime.kubernetes == nil { spec.runtime.ports = self.maybe { _ in MemberPorts() } }
+        spec.backup = self.maybe { make in
+            var backup = BackupSpec()
+            backup.store.directory = make.maybe { DirectoryStoreSpec(path: $0.path()) }
+            if backup.store.directory == nil { backup.store.s3 = make.maybe { $0.bucket() } }
+            backup.schedule = make.maybe { $0.pick(["* * * * *", "@daily", "*/30 1,2-4 * JAN-MAR mon"]) }
+            backup.timeZone = make.maybe {
+                $0.pick(["UTC", "Europe/Berlin", "Etc/GMT+3", "America/Argentina/Salta"])
+            }
+            backup.supersedes = make.maybe { $0.pick(["0f3d", "7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77"]) }
+            backup.sharedWith = make.list { $0.label() }
+            backup.suspend = make.pick([true, false])
+            backup.archive = make.maybe { make in
+                var archive = ArchiveSpec()
+                archive.maxLag = make.pick([.milliseconds(500), .seconds(5), .seconds(3600)])
+                return archive
+            }
+            backup.verification = make.maybe { make in
+                var verification = VerificationSpec(schedule: make.pick(["0 5 * * *", "@weekly"]))
+                verification.level = make.pick(VerificationSpec.Level.allCases)
+                return verification
+            }
+            backup.retention.keepLast = make.pick([1, 10, 100_000])
+            backup.retention.hourly = make.pick([0, 24])
+            backup.retention.daily = make.pick([0, 7])
+            backup.retention.weekly = make.pick([0, 5])
+            backup.retention.monthly = make.pick([0, 12])
+            backup.retention.yearly = make.pick([0, 3])
+            return backup
+        }
+        spec.maintenance.compaction = self.maybe { make in
+            make.pick([.periodic(retention: make.span()), .revision(retention: make.pick([1, .max]))])
+        }
+        spec.maintenance.defragmentation = self.maybe { make in
+            var defragmentation = DefragmentationSpec()
+            defragmentation.schedule = make.maybe { _ in "0 4 * * *" }
+            defragmentation.timeZone = make.maybe { _ in "Asia/Kolkata" }
+            defragmentation.minFragmentation = make.pick([0, 45, 100])
+            defragmentation.minReclaim = make.pick([0, 1, 100 << 20, .max])
+            return defragmentation
+        }
+        spec.recovery.quorumLossMode = self.pick(RecoverySpec.Mode.allCases)
+        spec.recovery.quorumLossWaitFor = self.span()
+        spec.recovery.memberLossReplaceAfter = self.span()
+        spec.recovery.keepRemoved = self.maybe { $0.pick([.seconds(3600), .seconds(7 * 86_400), .seconds(100_000)]) }
+        let isInPods = spec.runtime.kubernetes != nil
+        spec.bootstrap = self.maybe { make in
+            var bootstrap = BootstrapSpec()
+            bootstrap.adopt = make.maybe { $0.adoption(isInPods: isInPods) }
+            guard bootstrap.adopt == nil else { return bootstrap }
+            bootstrap.restore = make.maybe { make in
+                var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
+                source.allowsDamagedLog = make.pick([true, false])
+                return source
+            }
+            return bootstrap
+        }
+        spec.paused = self.pick([true, false])
+        spec.deletionPolicy = self.pick(DeletionPolicy.allCases)
+        return spec
+    }
+
+    private mutating func artifact() -> SnapshotArtifact {
+        SnapshotArtifact(
+            uri: self.text(), sizeBytes: self.int(), sha256: self.text(), revision: self.int(),
+            raftIndex: self.int(),
+            raftTerm: self.int(), clusterID: self.text(), takenAt: self.time(), member: self.text())
+    }
+
+    private mutating func member() -> MemberStatus {
+        var member = MemberStatus(name: self.text())
+        member.id = self.text()
+        member.role = self.text()
+        member.state = self.pick(MemberState.allCases)
+        member.version = self.text()
+        member.engine = self.pick(["Etcd", "Native"])
+        member.dbSize = self.int()
+        member.dbSizeInUse = self.int()
+        member.raftIndex = self.int()
+        member.raftTerm = self.int()
+        member.endpoint = self.text()
+        member.peerURL = self.text()
+        member.host = self.text()
+        member.pid = self.maybe { $0.int() }
+        member.dataDirectory = self.text()
+        member.unhealthySince = self.maybe { $0.time() }
+        member.errors = self.list { $0.text() }
+        member.runsOldProgram = self.pick([true, false])
+        member.isUnreachable = self.pick([true, false])
+        member.hasDifferentData = self.pick([true, false])
+        return member
+    }
+
+    private mutating func job() -> JobStatus {
+        var job = JobStatus(type: self.pick(JobKind.allCases), target: self.text(), startedAt: self.time())
+        job.message = self.text()
+        job.doneBytes = self.maybe { $0.int() }
+        job.totalBytes = self.maybe { $0.int() }
+        job.bytesPerSecond = self.maybe { $0.int() }
+        return job
+    }
+
+    private mutating func blocked() -> BlockedAction {
+        BlockedAction(
+            action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text(),
+            isTransient: self.maybe { $0.pick([true, false]) })
+    }
+
+    private mutating func verification() -> VerificationStatus {
+        var status = VerificationStatus()
+        status.lastScheduledTime = self.maybe { $0.time() }
+        status.nextScheduledTime = self.maybe { $0.time() }
+        status.runs = self.int()
+        status.underWay = self.maybe { VerificationStatus.Order(snapshot: $0.text(), since: $0.time()) }
+        status.proofs = self.list { make in
+            var proof = SnapshotProof(
+                snapshot: make.text(), number: make.int(), takenAt: make.time(), revision: make.int(),
+                result: make.pick(SnapshotProof.Result.allCases), time: make.time(),
+                restoreMilliseconds: make.maybe { $0.int() }, message: make.text())
+            proof.replayedRevision = make.maybe { $0.int() }
+            proof.damagedSegments = make.list { make in
+                var segment = DamagedSegment(path: make.text(), lastEntry: make.int(), message: make.text())
+                (segment.lastTime, segment.lostThrough) = (make.maybe { $0.time() }, make.maybe { $0.int() })
+                return segment
+            }
+            return proof
+        }
+        return status
+    }
+
+    mutating func status() -> EtcdClusterStatus {
+        var status = EtcdClusterStatus()
+        status.observedGeneration = self.int()
+        status.phase = self.pick(ClusterPhase.allCases)
+        status.clusterID = self.maybe { $0.text() }
+        status.token = self.maybe { $0.text() }
+        status.leader = self.maybe { $0.text() }
+        status.readyReplicas = self.int()
+        status.selector = self.maybe { $0.text() }
+        status.revision = self.int()
+        status.members = self.list { $0.member() }
+        status.lastMemberNumber = self.int()
+        status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
+        status.jobs = self.list { $0.job() }
+        status.backup.lastSnapshot = self.maybe { $0.artifact() }
+        status.backup.oldestSnapshot = self.maybe { $0.time() }
+        status.backup.lastVerified = self.maybe { $0.time() }
+        status.backup.lastScheduledTime = self.maybe { $0.time() }
+        status.backup.nextScheduledTime = self.maybe { $0.time() }
+        status.backup.missedRuns = self.int()
+        status.backup.lastFailure = self.maybe { $0.text() }
+        status.backup.failedSnapshots = self.int()
+        status.backup.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
+        status.backup.archiveLag = self.maybe { ArchiveLag(revisions: $0.int(), seconds: $0.int()) }
+        status.backup.verification = self.maybe { $0.verification() }
+        status.maintenance.lastCompactedRevision = self.int()
+        status.maintenance.lastCompactionTime = self.maybe { $0.time() }
+        status.maintenance.defragmentationCycle = self.maybe { $0.time() }
+        for _ in 0..<3 { status.maintenance.lastDefragmentation[self.text()] = self.time() }
+        status.tls = self.maybe { make in
+            var tls = TLSStatus()
+            for isAdopted in [true, false] {
+                var authority = AuthorityStatus(
+                    id: make.text(), ends: make.time(), signsSince: make.maybe { $0.time() },
+                    neededUntil: make.maybe { $0.time() })
+                authority.isAdopted = isAdopted
+                tls.authorities.append(authority)
+            }
+            tls.certificateExpiry = make.maybe { $0.time() }
+            return tls
+        }
+        status.operation = self.maybe { make in
+            var operation = OperationStatus(
+                type: make.pick(OperationType.allCases), step: make.text(), startedAt: make.time(),
+                intent: make.text(),
+                member: make.maybe { $0.text() })
+            for _ in 0..<3 { operation.details[make.text()] = make.text() }
+            return operation
+        }
+        status.lastRestore = self.maybe { LastRestore(name: $0.text(), startRevision: $0.int()) }
+        status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
+        status.adoption = self.maybe { make in
+            var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
+            adoption.members = make.list { make in
+                var member = FormerMember(id: make.text(), name: make.text(), peerURLs: make.list { $0.text() })
+                member.clients = make.list { $0.text() }
+                member.removedAt = make.maybe { $0.time() }
+                return member
+            }
+            adoption.listed = make.list { $0.text() }
+            adoption.clientsLeft = make.list { $0.text() }
+            adoption.completedAt = make.maybe { $0.time() }
+            adoption.withdrawnAt = make.maybe { $0.time() }
+            return adoption
+        }
+        status.restart = self.maybe { make in
+            var restart = RestartStatus(order: make.text())
+            for _ in 0..<2 { restart.waiting[make.text()] = make.int() }
+            restart.refusal = make.maybe { $0.text() }
+            return restart
+        }
+        status.blocked = self.list { $0.blocked() }
+        status.conditions = self.list { make in
+            Condition(
+                type: make.text(), status: make.pick(Condition.Status.allCases), reason: make.text(),
+                message: make.text(),
+                observedGeneration: make.int(), lastTransitionTime: make.time())
+        }
+        return status
+    }
+
+    mutating func snapshot() -> EtcdSnapshot {
+        var snapshot = EtcdSnapshot(
+            metadata: self.metadata(), spec: EtcdSnapshotSpec(clusterRef: self.label()))
+        snapshot.spec.expires = self.maybe { $0.time() }
+        snapshot.status.reason = self.pick(["", "Expired"])
+        snapshot.status.phase = self.pick(SnapshotPhase.allCases)
+        snapshot.status.artifact = self.maybe { $0.artifact() }
+        snapshot.status.message = self.text()
+        snapshot.status.completedAt = self.maybe { $0.time() }
+        return snapshot
+    }
+
+    mutating func restore() -> EtcdRestore {
+        var restore = EtcdRestore(
+            metadata: self.metadata(), spec: EtcdRestoreSpec(clusterRef: self.label()))
+        restore.spec.source.from = self.maybe { $0.pick(["file:///a/b", "./x"]) }
+        restore.spec.source.target = self.target()
+        if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
+        restore.spec.source.allowsDamagedLog = self.pick([true, false])
+        restore.spec.approved = self.pick([true, false])
+        restore.spec.expires = self.maybe { $0.time() }
+        restore.status.reason = self.pick(["", "Outdated"])
+        restore.status.expires = self.maybe { $0.time() }
+        restore.status.basis = self.maybe { make in
+            RestoreBasis(clusterID: make.text(), isQuorate: make.pick([true, false]), survivors: make.pick([[], ["a-1"]]))
+        }
+        restore.status.phase = self.pick(RestorePhase.allCases)
+        restore.status.message = self.text()
+        restore.status.startedAt = self.maybe { $0.time() }
+        restore.status.completedAt = self.maybe { $0.time() }
+        restore.status.report = self.maybe { make in
+            var report = RestoreResult(
+                artifact: make.maybe { $0.artifact() }, lastSeenRevision: make.int(),
+                possiblyLost: make.maybe { $0.pick([5...9, 7...7, 0...Int64.max]) }, summary: make.text(),
+                movedAside: make.list { $0.text() })
+            (report.sources, report.startRevision) = (make.list { $0.text() }, make.int())
+            (report.target, report.resolved) = (make.target(), make.text())
+            (report.revision, report.timing) = (make.int(), make.list { $0.text() })
+            report.writtenBy = make.maybe { $0.time() }
+            return report
+        }
+        return restore
+    }
+
+    mutating func drill() -> EtcdDrill {
+        let steps = [self.pick(DrillScenario.allCases), self.pick(DrillScenario.allCases)]
+        var drill = EtcdDrill(metadata: self.metadata(), spec: EtcdDrillSpec(clusterRef: self.label(), steps: steps))
+        drill.spec.schedule = self.maybe { _ in "0 4 * * 1" }
+        drill.spec.timeZone = self.maybe { _ in "Asia/Kolkata" }
+        drill.spec.suspend = self.pick([true, false])
+        drill.spec.load.writes = self.pick([1, 100, 10_000])
+        drill.spec.load.reads = self.pick([1, 100, 10_000])
+        drill.spec.load.clients = self.pick([1, 256])
+        drill.spec.objectives.unavailable = self.maybe { $0.span() }
+        drill.spec.objectives.recovery = self.span()
+        drill.spec.objectives.lostWrites = self.pick([0, .max])
+        drill.status.phase = self.pick(DrillPhase.allCases)
+        drill.status.message = self.text()
+        drill.status.startedAt = self.maybe { $0.time() }
+        drill.status.completedAt = self.maybe { $0.time() }
+        drill.status.lastScheduledTime = self.maybe { $0.time() }
+        drill.status.nextScheduledTime = self.maybe { $0.time() }
+        drill.status.report = self.maybe { $0.text() }
+        drill.status.results = self.list { make in
+            DrillResult(
+                scenario: make.pick(DrillScenario.allCases), isPassed: make.pick([true, false]), unavailable: make.span(),
+                recovery: make.maybe { $0.span() }, lostWrites: make.int())
+        }
+        return drill
+    }
+
+    mutating func host() -> EtcdHost {
+        var host = EtcdHost(metadata: self.metadata(), spec: EtcdHostSpec(address: self.text()))
+        (host.spec.unschedulable, host.spec.drain) = (self.pick([true, false]), self.pick([true, false]))
+        (host.status.ready, host.status.message) = (self.pick([true, false]), self.text())
+        (host.status.since, host.status.members) = (self.maybe { $0.time() }, self.pick([0, 3]))
+        (host.status.free, host.status.version) = (self.pick([0, 1 << 30, .max]), self.text())
+        return host
+    }
+
+    mutating func event() -> Event {
+        var event = Event(
+            regarding: self.text(), type: self.pick(Event.Kind.allCases), reason: self.text(),
+            message: self.text(),
+            time: self.time())
+        event.lastSeen = self.time()
+        event.count = self.pick([0, 1, .max])
+        return event
+    }
+
+    mutating func plan() -> Plan {
+        var plan = Plan(
+            steps: self.list { make in
+                PlanStep(
+                    action: make.text(), why: make.text(), risk: make.pick(PlanStep.Risk.allCases),
+                    toleranceBefore: make.int(),
+                    toleranceAfter: make.int())
+            }, blocked: self.list { $0.blocked() }, summary: self.text())
+        plan.notes = self.list { $0.text() }
+        return plan
+    }
+}

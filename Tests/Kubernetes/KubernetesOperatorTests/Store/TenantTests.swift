@@ -1,0 +1,104 @@
+import ClusterState
+import ControllerRuntime
+import FakeKubernetes
+import KubernetesClient
+import Operator
+import Resources
+import Testing
+import YAML
+
+@testable import APIServer
+@testable import KubernetesOperator
+
+/// One namespace cannot use the operator's keys and disk to read another's backups.
+@Suite struct TenantTests {
+    private static let bucket = "backup: {store: {s3: {bucket: etcd}}}"
+
+    /// With `default/orders` in the bucket, and the namespace `shop`.
+    private static func desk(grants: [String] = [], orders: String = Self.bucket) async throws -> KubernetesDesk {
+        let policy = LocationPolicy(
+            dataDirectory: "/data/controller", privatePaths: ["/data/controller/secrets.key"],
+            grants: grants.compactMap { LocationPolicy.Grant($0) })
+        let desk = try await KubernetesDesk(policy: policy)
+        desk.server.create(FakeKubernetes.namespace, .mapping(["metadata": .mapping(["name": "shop"])]))
+        try await desk.apply(orders)
+        return desk
+    }
+
+    /// Why the cluster `shop/copy` is refused; nil if it is accepted.
+    private static func refusal(_ spec: String, _ desk: KubernetesDesk) async throws -> String? {
+        try await desk.apply(spec, name: "copy", namespace: "shop")
+        guard try await desk.cluster("copy", "shop") == nil else { return nil }
+        return desk.server.object(KubernetesDesk.cluster, "shop", "copy")?["status"]?["conditions"]?[0]?["message"]?.string
+            ?? ""
+    }
+
+    private static func restoring(_ from: String) -> String { "bootstrap: {restore: {from: '\(from)'}}" }
+
+    @Test(arguments: [
+        (Self.restoring("s3://etcd/default/orders"), "belongs to another namespace"),
+        (Self.restoring("s3://etcd/default/orders/a.snapshot") + ", \(Self.bucket)", "belongs to another namespace"),
+        (Self.restoring("s3://etcd/elsewhere/a.snapshot") + ", \(Self.bucket)", "is not a backup of namespace shop"),
+        (Self.restoring("file:///data/controller/backups/orders"), "belongs to another namespace"),
+        (Self.restoring("/data/controller/backups/shop.copy/../orders"), "must not contain .."),
+        (Self.restoring("/data/controller/kubernetes"), "is reserved for the operator"),
+        ("backup: {store: {s3: {bucket: etcd, prefix: default/orders}}}", "belongs to another namespace"),
+        ("backup: {store: {directory: {path: ./backups/orders}}}", "belongs to another namespace"),
+        ("tls: {client: {certFile: a, keyFile: ./secrets.key, caFile: c}}", "is reserved for the operator"),
+    ])
+    func refused(spec: String, reason: String) async throws {
+        // Also after the other cluster is gone, and the operator has lost its disk.
+        let desk = try await Self.desk()
+        try await desk.delete()
+        _ = try await desk.objects.delete(try #require(try await desk.cluster()))
+        try await desk.restart()
+        let refusal = try await Self.refusal(spec, desk)
+        #expect(refusal?.contains(reason) == true, "\(refusal ?? "accepted")")
+    }
+
+    @Test(arguments: [
+        Self.bucket, "backup: {store: {s3: {bucket: etcd, prefix: production/copy}}}",
+        "backup: {store: {directory: {path: ./backups/copy}}}", Self.restoring("s3://etcd/shop/former") + ", \(Self.bucket)",
+        Self.restoring("s3://etcd/elsewhere") + ", backup: {store: {s3: {bucket: etcd, credentialsSecret: {name: keys}}}}",
+    ])
+    func accepted(spec: String) async throws {
+        #expect(try await Self.refusal(spec, try await Self.desk()) == nil)
+    }
+
+    @Test func theOwnerOrAnAdministratorPermitsMore() async throws {
+        let spec = Self.restoring("s3://etcd/default/orders")
+        let shared = try await Self.desk(orders: "backup: {store: {s3: {bucket: etcd}}, sharedWith: [shop]}")
+        #expect(try await Self.refusal(spec, shared) == nil)
+        #expect(try await Self.refusal(spec, try await Self.desk(grants: ["shop=s3://etcd/default"])) == nil)
+        #expect(try await Self.refusal(spec, try await Self.desk(grants: ["other=s3://etcd/default"])) != nil)
+    }
+
+    @Test func aRestoreIsRefusedToo() async throws {
+        let desk = try await Self.desk()
+        #expect(try await Self.refusal(Self.bucket, desk) == nil)
+        let text =
+            "metadata: {name: r, namespace: shop}\nspec: {clusterRef: copy, from: 's3://etcd/default/orders', approved: true}"
+        let made = desk.server.create(KubernetesDesk.restore, try #require(Node.read(yaml: Array(text.utf8)).first?.root))
+        await desk.pushed.receive(.changed(made), of: EtcdRestore.self)
+        #expect(desk.server.object(KubernetesDesk.restore, "shop", "r")?["status"]?["phase"] == "Failed")
+        #expect(try await desk.objects.list(EtcdRestore.self).items.isEmpty)
+    }
+
+    @Test("The operator's annotations, which a tenant can write, permit nothing", arguments: [true, false])
+    func forgedAnnotations(isAcceptedSpec: Bool) async throws {
+        let desk = try await Self.desk()
+        #expect(try await Self.refusal("replicas: 1", desk) == nil)
+        let uid = try #require(desk.server.object(KubernetesDesk.cluster, "shop", "copy")).uid
+        let spec = try #require(Node.read(yaml: Array(Self.restoring("s3://etcd/default/orders").utf8)).first?.root)
+        let annotations: Node =
+            isAcceptedSpec
+            ? .mapping([AcceptedSpec.annotation: .string(AcceptedSpec(uid: uid, spec: spec).text)])
+            : .mapping([directoryNameAnnotation: "orders"])
+        let patch: Node = .mapping([
+            "metadata": .mapping(["annotations": annotations]), "spec": isAcceptedSpec ? spec : .mapping([:]),
+        ])
+        desk.server.merge(KubernetesDesk.cluster, "shop", "copy", patch)
+        try await desk.restart()
+        #expect(try await desk.cluster("copy", "shop") == nil)
+    }
+}

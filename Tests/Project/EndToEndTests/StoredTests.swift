@@ -1,0 +1,181 @@
+internal import Glibc
+internal import Resources
+internal import TestSupport
+internal import Testing
+
+extension EndToEnd {
+    /// What earlier versions stored, as it lay on the disk when everything was killed. `Stored/README.md` says what each has.
+    @Suite("Stored by earlier versions", .enabled(if: Machines.arePossible))
+    struct StoredTests {
+        @Test("A controller goes on with all that was stored", .timeLimit(.minutes(5)), arguments: StoredStage.samples)
+        func opens(_ sample: String) async throws {
+            let stage = try await StoredStage(sample)
+            defer { stage.end() }
+            do {
+                let plain = try await stage.awaitsSettled("plain", 3)
+                #expect(plain.status.clusterID == "47fbdb5f682d6982")
+                let members = ["d5e1b0f804b8ee3": "plain-1", "1cff65c997408348": "plain-2", "7731ecd6808c549e": "plain-3"]
+                #expect(plain.memberNames == members)
+                try await Self.expectKeys(stage, plain)
+                try await Self.expectBackups(stage)
+                try await Self.expectCertificates(stage)
+                if try await stage.output("ls").contains("users-root") { try await Self.expectUsers(stage) }
+                if try await stage.output("ls").contains("by-hand") { try await Self.expectAdopted(stage) }
+                if try await stage.output("ls", "data").contains("tuned") { try await Self.expectTuned(stage) }
+                // Nothing was taken for foreign or broken on the way.
+                #expect(try await stage.output("find", "data", "-name", "removed") == "")
+            } catch {
+                throw TestSupportError("\(error)\nthe controller's log ended with:\n\(stage.log())")
+            }
+        }
+
+        private static func expectKeys(_ stage: StoredStage, _ cluster: EtcdCluster) async throws {
+            let etcdctl = [stage.tools.etcdctl, "--endpoints=\(cluster.endpoints.joined(separator: ","))"]
+            let lines = try await stage.output(etcdctl + ["get", "--prefix", "/k/"]).split(separator: "\n").map(String.init)
+            let pairs = stride(from: 0, to: lines.count - 1, by: 2).map { (lines[$0], lines[$0 + 1]) }
+            var wanted = (1...60).map { ("/k/\($0)", ($0 > 40 ? "after the snapshot" : "value") + " \($0)") }
+            (wanted[7].1, wanted[6]) = ("changed", wanted[0])
+            #expect(Dictionary(pairs) { first, _ in first } == Dictionary(wanted) { first, _ in first })
+            let leases = try await stage.output(etcdctl + ["lease", "timetolive", "0348a2908af0d611", "--keys"])
+            #expect(leases.contains("[/leased]"), "\(leases)")
+        }
+
+        /// The snapshots are listed, and the archive tells what was before the deletion of a key.
+        private static func expectBackups(_ stage: StoredStage) async throws {
+            // The schedule may have taken others since.
+            let snapshots = try await stage.quorate("get", "es").text.split(separator: "\n")
+            for name in ["plain-20261219t230248z ", "plain-scheduled-20261219t230236z "] {
+                #expect(snapshots.contains { $0.hasPrefix(name) && $0.contains("Succeeded") }, "\(snapshots)")
+            }
+            let proposal = try await stage.quorate("restore", "plain", "--before-delete", "/k/7")
+            #expect(proposal.exitCode == 3 && proposal.text.contains("revision 41"), "\(proposal.text)")
+        }
+
+        /// The controller comes in with the password that it had stored, and gives root the one that the file has now.
+        private static func expectUsers(_ stage: StoredStage) async throws {
+            let endpoints = try await stage.awaitsSettled("users", 1).endpoints.joined(separator: ",")
+            let get = [
+                stage.tools.etcdctl, "--endpoints=\(endpoints)", "--user=root:second", "get", "u/1", "--print-value-only",
+            ]
+            try await poll(every: .milliseconds(200), "root has its new password") {
+                try? await stage.output(get) == "kept\n" ? () : nil
+            }
+        }
+
+        /// Clients of a cluster that was adopted go on with the files that they had before.
+        private static func expectAdopted(_ stage: StoredStage) async throws {
+            let cluster = try await stage.awaitsSettled("adopted", 1)
+            #expect(cluster.status.adoption?.completedAt != nil && cluster.status.tls?.authorities.map(\.isAdopted) == [true])
+            // The client's certificate from then has ended some day.
+            let issued = try await stage.quorate("certificates", "client", "adopted")
+            #expect(issued.exitCode == 0, "\(issued.text)")
+            let files = ["--cacert=by-hand/ca.crt", "--cert=adopted-client/client.crt", "--key=adopted-client/client.key"]
+            let endpoints = "--endpoints=\(cluster.endpoints.joined(separator: ","))"
+            let value = try await stage.output(
+                [stage.tools.etcdctl, endpoints] + files + ["get", "a/1", "--print-value-only"])
+            #expect(value == "brought\n")
+        }
+
+        /// The member keeps the ports of its spec.
+        private static func expectTuned(_ stage: StoredStage) async throws {
+            #expect(try await stage.awaitsSettled("tuned", 1).endpoints == ["http://127.0.0.1:4379"])
+            let get = [stage.tools.etcdctl, "--endpoints=127.0.0.1:4379", "get", "t/1", "--print-value-only"]
+            #expect(try await stage.output(get) == "tuned\n")
+        }
+
+        /// The authority is the one that clients know.
+        private static func expectCertificates(_ stage: StoredStage) async throws {
+            let secure = try await stage.awaitsSettled("secure", 1)
+            let issued = try await stage.quorate("certificates", "client", "secure")
+            #expect(issued.exitCode == 0, "\(issued.text)")
+            // The client's certificate from then has ended some day: it gets another one, and trusts the same authority.
+            let files = ["--cacert=client/ca.crt", "--cert=secure-client/client.crt", "--key=secure-client/client.key"]
+            let endpoints = "--endpoints=\(secure.endpoints.joined(separator: ","))"
+            let value = try await stage.output(
+                [stage.tools.etcdctl, endpoints] + files + ["get", "s/1", "--print-value-only"])
+            #expect(value == "secret\n")
+        }
+    }
+}
+
+/// A controller on a stored sample. Samples name absolute paths and ports, so each has a machine of its own: a network and a
+/// `/tmp` that nothing else sees.
+private final class StoredStage: Sendable {
+    static let directory =
+        "\(#filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/"))/Stored"
+    /// The commits whose controller stored one.
+    static var samples: [String] {
+        Files.list(Self.directory).filter { $0.hasSuffix(".tar.gz") }.map { String($0.dropLast(".tar.gz".count)) }
+    }
+    private static let place = "/tmp/quorate-stored"
+
+    let tools: EtcdBinary
+    private let machines: Machines
+    private let controller: ChildProcess
+    private let outside: TemporaryDirectory
+
+    init(_ sample: String) async throws {
+        self.tools = try EtcdBinary.find(.v35)
+        self.outside = try TemporaryDirectory()
+        self.machines = try Machines(["s"])
+        // The new `/tmp` would hide a working copy below it, with the sample and the programs.
+        let script = """
+            cd -P "${0%/Tests/*}" && mount -t tmpfs tmpfs /tmp &&
+            case $PWD in /tmp/*) mkdir -p "$PWD" && mount --no-canonicalize --bind . "$PWD" ;; esac &&
+            tar -xzf "$0" -C /tmp && cd \(Self.place) && mkdir run &&
+            exec env NO_COLOR=1 XDG_RUNTIME_DIR=\(Self.place)/run "$1" run specs.yaml --data-dir ctl --log-format text
+            """
+        let shell = ["unshare", "--mount", "--propagation", "private", "sh", "-c", script]
+        self.controller = try ChildProcess(
+            "/usr/sbin/ip",
+            self.machines.command(on: "s") + shell + ["\(Self.directory)/\(sample).tar.gz", QuorateBinary.path],
+            output: "\(self.outside.path)/log")
+        do {
+            try await poll("the controller answers") {
+                if self.controller.status != nil { throw TestSupportError("the controller ended") }
+                return try await self.quorate("get", "ec").exitCode == 0 ? () : nil
+            }
+        } catch {
+            self.end()
+            throw TestSupportError("\(error)\nits log:\n\(self.log())")
+        }
+    }
+
+    func end() {
+        self.machines.end()
+        self.controller.killAndWait()
+    }
+
+    func log() -> String { String(self.outside.read("log").suffix(6000)) }
+
+    func quorate(_ arguments: String...) async throws -> Quorate.Answer {
+        let output = try await self.run([QuorateBinary.path] + arguments)
+        return Quorate.Answer(exitCode: output.status >> 8 & 0xFF, text: output.text)
+    }
+
+    /// What a command that must succeed prints.
+    func output(_ command: [String]) async throws -> String {
+        let output = try await self.run(command)
+        guard output.status == 0 else { throw TestSupportError("\(command): \(output.text)") }
+        return output.text
+    }
+
+    func output(_ command: String...) async throws -> String { try await self.output(command) }
+
+    /// Runs a command on the sample's machine, in its directory.
+    private func run(_ command: [String]) async throws -> Command.Output {
+        // `ip` and the shell became the controller, so that its pid names the machine.
+        let place = ["-t", "\(self.controller.pid)", "-m", "-n", "env", "-C", Self.place]
+        let variables = ["NO_COLOR=1", "ETCDCTL_API=3", "QUORATE_SERVER=", "XDG_RUNTIME_DIR=\(Self.place)/run"]
+        return try await Command.run("/usr/bin/nsenter", place + variables + command)
+    }
+
+    func awaitsSettled(_ name: String, _ replicas: Int) async throws -> EtcdCluster {
+        var last = ""
+        return try await poll(every: .milliseconds(100), "\(name) is settled: \(last)") {
+            last = try await self.quorate("get", "ec", name, "-o", "json").text
+            guard let cluster = try? EtcdCluster(json: Array(last.utf8)) else { return nil }
+            return cluster.isSettled(replicas) ? cluster : nil
+        }
+    }
+}

@@ -1,0 +1,19 @@
+/// The dependencies of each target, read from the text of `Package.swift`.
+struct Manifest {
+    var dependencies: [String: Set<String>] = [:]
+
+    /// Reads the calls `Module("Name", "Import Import", …)`.
+    init(_ text: String) {
+        for call in text.split(separator: "Module(").dropFirst() {
+            let parts = call.prefix { $0 != ")" }.split(separator: "\"", omittingEmptySubsequences: false)
+            let names = stride(from: 1, to: parts.count, by: 2).flatMap { parts[$0].split(separator: " ").map(String.init) }
+            if let name = names.first { self.dependencies[name] = Set(names.dropFirst()) }
+        }
+    }
+
+    /// Whether a target names a module, or the product that it comes with.
+    func offers(_ module: String, to target: String) -> Bool {
+        let names = self.dependencies[target] ?? []
+        return names.contains(module) || names.contains { Architecture.companions[$0]?.contains(module) == true }
+    }
+}

@@ -1,0 +1,131 @@
+internal import Testing
+
+/// The repository as it stands keeps every rule.
+@Suite("The repository is tidy")
+struct TidyTests {
+    /// Read once for all tests.
+    private static let tree = Result { try SourceTree.files() }
+
+    private let files: [SourceFile]
+    private let manifest: Manifest
+
+    init() throws {
+        self.files = try Self.tree.get()
+        let manifest = try #require(self.files.first { $0.path == "Package.swift" })
+        self.manifest = Manifest(String(decoding: manifest.text, as: UTF8.self))
+    }
+
+    @Test("Files are found: the rules below look at something")
+    func found() {
+        #expect(self.files.count { $0.isSwift && $0.module != nil } > 20)
+        #expect(self.files.contains { $0.path == "Tests/Project/TidyTests/TidyTests.swift" })
+        #expect(self.manifest.dependencies["Operator"]?.contains("Resources") == true)
+        #expect(self.manifest.dependencies["APIServer"]?.contains("ServiceLifecycle") == true)
+        #expect(self.manifest.dependencies["ControllerRuntime"]?.contains("Logging") == true)
+    }
+
+    private var layers: [String: String] {
+        Dictionary(self.files.compactMap { file in file.module.flatMap { module in file.layer.map { (module, $0) } } }) { $1 }
+    }
+
+    @Test("Imports follow the layers")
+    func layering() {
+        let layers = self.layers
+        self.expect { Rules.layering($0, manifest: self.manifest, layers: layers) }
+    }
+
+    @Test("No module has more than 10,000 lines, and the executable has fewer than 100")
+    func moduleSizes() {
+        let modules = Dictionary(grouping: self.files.filter { $0.isSwift && $0.module != nil }, by: \.module)
+        let sizes = modules.mapValues { $0.reduce(0) { $0 + $1.lines.count - 1 } }
+        withKnownIssue("Split these when you are there", isIntermittent: true) { #expect(sizes.filter { $1 > 10_000 } == [:]) }
+        #expect(sizes["quorate"].map { $0 < 100 } == true)
+    }
+
+    @Test("docs/architecture.md lists every Swift module under its layer")
+    func documentedModules() throws {
+        let page = try #require(self.files.first { $0.path == "docs/architecture.md" })
+        let sections = String(decoding: page.text, as: UTF8.self).split(separator: "\n### ")
+        let missing = self.layers.filter { module, layer in
+            self.manifest.dependencies[module] != nil
+                && !sections.contains { $0.hasPrefix(layer) && $0.contains("`\(module)`") }
+        }
+        #expect(missing == [:])
+    }
+
+    @Test("The files that the contributors' pages name exist", arguments: ["CONTRIBUTING.md", "docs/architecture.md"])
+    func namedFiles(path: String) throws {
+        let page = try #require(self.files.first { $0.path == path })
+        let names = String(decoding: page.text, as: UTF8.self).split(separator: "`").filter { $0.hasSuffix(".swift") }
+        let missing = names.filter { name in !self.files.contains { "/\($0.path)".hasSuffix("/\(name)") } }
+        #expect(names.count > 20 && missing.isEmpty, "\(missing)")
+    }
+
+    @Test("What is declared is used")
+    func dead() {
+        self.expect(Rules.dead(self.files))
+    }
+
+    @Test("Every planted bug is planted somewhere")
+    func planted() throws {
+        let list = try #require(self.files.first { $0.path == "Sources/Base/EtcdWire/PlantedBug.swift" })
+        let cases = String(decoding: list.text, as: UTF8.self).split(separator: "\n").filter { $0.hasPrefix("    case ") }
+        let bugs = cases.flatMap { $0.split { !$0.isLetter }.dropFirst() }
+        let sources = self.files.filter { $0.isSwift && $0.module != nil }.map { String(decoding: $0.text, as: UTF8.self) }
+        let calls = sources.flatMap { $0.split(separator: "(").filter { $0.hasPrefix(".") } }
+        let missing = Set(bugs).subtracting(calls.map { $0.dropFirst().prefix(while: \.isLetter) })
+        #expect(bugs.count > 20 && missing.isEmpty, "\(missing)")
+    }
+
+    @Test("What is exported has a comment")
+    func comments() {
+        self.expect(Rules.comments)
+    }
+
+    @Test("Foundation stays outside")
+    func foundation() {
+        self.expect(Rules.foundation)
+    }
+
+    @Test("Pure modules are pure")
+    func purity() {
+        self.expect(Rules.purity)
+    }
+
+    @Test("One name means one thing")
+    func names() {
+        self.expect(Rules.names(self.files))
+    }
+
+    @Test("No banned calls")
+    func bannedCalls() {
+        self.expect(Rules.bannedCalls)
+    }
+
+    @Test("What is unchecked says why")
+    func unproven() {
+        self.expect(Rules.unproven)
+    }
+
+    /// What is too long is named, and stops nobody: a matter of layout never keeps work out.
+    @Test("Files, functions and lines are short")
+    func sizes() {
+        withKnownIssue("Shorten these when you are there", isIntermittent: true) { self.expect(Rules.sizes) }
+    }
+
+    @Test("The repository speaks of itself alone")
+    func wording() {
+        self.expect(Rules.wording)
+    }
+
+    private func expect(
+        _ rule: (SourceFile) -> [Complaint], sourceLocation: SourceLocation = #_sourceLocation
+    ) {
+        self.expect(self.files.flatMap(rule), sourceLocation: sourceLocation)
+    }
+
+    private func expect(_ complaints: [Complaint], sourceLocation: SourceLocation = #_sourceLocation) {
+        #expect(
+            complaints.isEmpty, "\n\(complaints.map(\.description).joined(separator: "\n"))", sourceLocation: sourceLocation)
+    }
+}
