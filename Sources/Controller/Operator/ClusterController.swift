@@ -15,7 +15,7 @@ public final class ClusterController: Sendable {
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
     private let metrics: ControllerMetrics
-    private let figures: ClusterFigures
+    private let clusterMetrics: ClusterFigures
     private let log: Logger
     /// While it leads.
     private let copies = Mutex<Copies?>(nil)
@@ -36,9 +36,9 @@ public final class ClusterController: Sendable {
         self.baseDirectory = baseDirectory
         self.zones = zones
         self.metrics = metrics
-        let figures = ClusterFigures(clock: clock)
-        self.figures = figures
-        metrics.registry.add { figures.read() }
+        let clusterMetrics = ClusterFigures(clock: clock)
+        self.clusterMetrics = clusterMetrics
+        metrics.registry.add { clusterMetrics.read() }
         self.log = log
     }
 
@@ -76,7 +76,7 @@ public final class ClusterController: Sendable {
             }
             group.addTask {
                 await watchdog.run(objects, clock: self.clock) { cluster in
-                    self.figures.show(cluster)
+                    self.clusterMetrics.show(cluster)
                     self.log.warning(
                         "the status is stale: the cluster could not be observed for over 30 s",
                         metadata: ["cluster": "\(cluster.metadata.name)"])
@@ -87,7 +87,7 @@ public final class ClusterController: Sendable {
         self.copies.withLock { $0 = nil }
         self.metrics.isLeader.set(0)
         self.metrics.queueDepth.set(0)
-        self.figures.forgetAll()
+        self.clusterMetrics.forgetAll()
     }
 
     /// Whether a controller leads, and knows what it leads.
@@ -117,11 +117,11 @@ public final class ClusterController: Sendable {
         do {
             let pause = try await reconciler.reconcile(namespace, name) { cluster, histories in
                 watchdog.refreshed(key)
-                self.figures.show(cluster, histories)
+                self.clusterMetrics.show(cluster, histories)
             }
             guard let pause else {
                 watchdog.forget(key)
-                self.figures.forget(namespace, name)
+                self.clusterMetrics.forget(namespace, name)
                 return .done
             }
             return .again(after: pause)
@@ -129,7 +129,7 @@ public final class ClusterController: Sendable {
             return .again(after: .milliseconds(20))
         } catch {
             if Task.isCancelled { return .done }
-            self.figures.failed(namespace, name)
+            self.clusterMetrics.failed(namespace, name)
             self.log.warning("reconciling failed: \(error)", metadata: ["cluster": "\(name)"])
             return .failed
         }

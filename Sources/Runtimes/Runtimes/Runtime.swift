@@ -285,6 +285,14 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     /// Looked at every 15 seconds by the controller that leads; nil for others, and from agents of earlier versions.
     public var space: MemberSpace?
 
+    /// Stored on PVCs and sent between agents and controllers of different versions, so these keys must not change.
+    private enum CodingKeys: String, CodingKey {
+        case place, pid, startedAt, data, ending, tuning, engine, lastTuning, lastEngine, installed, origin, security
+        case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space
+        case lastWords = "lastWords"
+        case isUnseen = "isUnseen"
+    }
+
     public init(
         place: MemberPlace, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String? = nil,
         tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil,
