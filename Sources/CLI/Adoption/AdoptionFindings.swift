@@ -17,7 +17,7 @@ package struct AdoptionFinding: Sendable, Hashable {
     /// What there is, obstacles first.
     package static func all(of old: OldCluster, for wish: AdoptionWish) -> [Self] {
         let found =
-            Self.health(old) + Self.releases(old) + Self.security(old, wish) + Self.places(old, wish) + Self.hands(old, wish)
+            Self.health(old) + Self.releases(old) + Self.security(old, wish) + Self.places(old, wish) + Self.executor(old, wish)
             + Self.settings(old, wish) + Self.clients(old, wish)
         return found.filter(\.isObstacle) + found.filter { !$0.isObstacle }
     }
@@ -186,7 +186,7 @@ package struct AdoptionFinding: Sendable, Hashable {
 
     // MARK: Who else is there
 
-    private static func hands(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+    private static func executor(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
         var found: [Self] = []
         if old.tenants.isOfK3s {
             found.append(

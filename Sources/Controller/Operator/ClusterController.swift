@@ -10,7 +10,7 @@ internal import Synchronization
 /// fence of its term.
 public final class ClusterController: Sendable {
     private let client: any StoreClient
-    private let hands: any Hands
+    private let executor: any ActionExecutor
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
@@ -27,11 +27,11 @@ public final class ClusterController: Sendable {
     ///   - baseDirectory: See ``ClusterReconciler``.
     ///   - zones: The rules of a time zone, by IANA name.
     public init(
-        client: any StoreClient, hands: any Hands, clock: any WallClock, baseDirectory: String,
+        client: any StoreClient, executor: any ActionExecutor, clock: any WallClock, baseDirectory: String,
         zones: @escaping @Sendable (String) -> ZoneRules?, metrics: ControllerMetrics, log: Logger
     ) {
         self.client = client
-        self.hands = hands
+        self.executor = executor
         self.clock = clock
         self.baseDirectory = baseDirectory
         self.zones = zones
@@ -53,7 +53,7 @@ public final class ClusterController: Sendable {
             queue.add(key)
         }
         let reconciler = ClusterReconciler(
-            objects: objects, hands: self.hands, clock: self.clock, baseDirectory: self.baseDirectory,
+            objects: objects, executor: self.executor, clock: self.clock, baseDirectory: self.baseDirectory,
             requests: copies.requests,
             zones: self.zones, mayAct: { [clock] in term.isHeld(now: clock.uptime()) }, log: self.log,
             onJobCompletion: { queue.add($0) })

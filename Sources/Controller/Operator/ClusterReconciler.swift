@@ -15,7 +15,7 @@ internal import Synchronization
 /// result.
 public final class ClusterReconciler: Sendable {
     private let objects: ObjectStore
-    private let hands: any Hands
+    private let executor: any ActionExecutor
     private let clock: any WallClock
     private let requests: RequestSource
     private let zones: @Sendable (String) -> ZoneRules?
@@ -36,7 +36,7 @@ public final class ClusterReconciler: Sendable {
     ///   - zones: The rules of a time zone, by IANA name.
     ///   - onJobCompletion: Receives the store key of a cluster whose job has ended, so that its next turn need not wait.
     public init(
-        objects: ObjectStore, hands: any Hands, clock: any WallClock, baseDirectory: String,
+        objects: ObjectStore, executor: any ActionExecutor, clock: any WallClock, baseDirectory: String,
         requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?,
         mayAct: @escaping @Sendable () -> Bool, log: Logger, jobExecutor: any JobExecutor = TaskJobExecutor(),
         onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
@@ -44,7 +44,7 @@ public final class ClusterReconciler: Sendable {
         self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
         self.objects = objects
         self.events = EventRecorder(objects: objects)
-        self.hands = hands
+        self.executor = executor
         self.clock = clock
         self.baseDirectory = baseDirectory
         self.requests = requests
@@ -118,7 +118,7 @@ public final class ClusterReconciler: Sendable {
             "\(action.description), though the status cannot be stored", metadata: ["cluster": "\(cluster.metadata.name)"])
         var memory = decision.memory
         do {
-            let outcome = try await self.hands.perform(action, on: cluster)
+            let outcome = try await self.executor.perform(action, on: cluster)
             memory.record(outcome, of: action, at: self.time(&memory))
         } catch let error as ActionError {
             memory.record(error, of: action, at: self.time(&memory))
@@ -130,19 +130,19 @@ public final class ClusterReconciler: Sendable {
 
     /// Observes, and first frees places that bear the mark of a cluster that was never made.
     private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
-        let observed = await self.hands.observe(cluster)
+        let observed = await self.executor.observe(cluster)
         guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil else { return observed }
-        let marks = try await self.objects.reader.unused(await self.hands.unusedMarks(of: cluster))
+        let marks = try await self.objects.reader.unused(await self.executor.unusedMarks(of: cluster))
         guard !marks.isEmpty, self.mayAct() else { return observed }
         for mark in marks {
             // Whatever bears the mark is given up as if that cluster had been deleted.
             var planned = EtcdCluster(metadata: cluster.metadata, spec: cluster.spec)
             planned.metadata.uid = mark
-            _ = try await self.hands.perform(.forget, on: planned)
+            _ = try await self.executor.perform(.forget, on: planned)
             self.log.notice(
                 "freed what an earlier version had marked for a plan", metadata: ["cluster": "\(cluster.metadata.name)"])
         }
-        return await self.hands.observe(cluster)
+        return await self.executor.observe(cluster)
     }
 
     /// The clock's time. Remembered times are adjusted to it first.
@@ -184,7 +184,7 @@ public final class ClusterReconciler: Sendable {
             return .milliseconds(1)
         }
         do {
-            let outcome = try await self.hands.perform(action, on: cluster)
+            let outcome = try await self.executor.perform(action, on: cluster)
             if action == .forget { return try await self.forget(cluster) }
             await self.record(.success(outcome), of: action, on: cluster, in: &memory)
         } catch let error as ActionError {
@@ -195,14 +195,14 @@ public final class ClusterReconciler: Sendable {
     }
 
     private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
-        self.jobs.start(action, as: kind, on: cluster) { [hands, mayAct] progress in
+        self.jobs.start(action, as: kind, on: cluster) { [executor, mayAct] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
             }
             // The job may have been queued for long.
             guard mayAct() else { return failure("this controller no longer leads") }
             do {
-                return .success(try await hands.perform(action, on: cluster, progress: progress))
+                return .success(try await executor.perform(action, on: cluster, progress: progress))
             } catch let error as ActionError {
                 return .failure(error)
             } catch {

@@ -17,31 +17,31 @@ public struct Runner {
     private var jobs = SimulatedJobs()
     /// The kinds of background jobs that make no progress, as on a backup store that hangs.
     var hungJobs: Set<JobKind> = []
-    private let hands: (any Hands)?
+    private let executor: (any ActionExecutor)?
     /// Controllers that died.
     public private(set) var crashes = 0
 
     /// Where relative paths of a spec start on the machine.
     static let baseDirectory = "/machine"
 
-    /// - Parameter hands: What the controller acts with; nil for the simulated machine.
+    /// - Parameter executor: What the controller acts with; nil for the simulated machine.
     public init(
-        plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions(), hands: (any Hands)? = nil
+        plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions(), executor: (any ActionExecutor)? = nil
     ) async {
-        self.hands = hands
+        self.executor = executor
         self.clock = VirtualClock()
         self.world = World(clock: self.clock, plan: plan, machine: machine)
         self.objects = ObjectStore(SimulatedStore(self.world, isFaulty: false))
-        self.reconciler = await Self.controller(self.world, hands, self.jobs)
+        self.reconciler = await Self.controller(self.world, executor, self.jobs)
     }
 
-    private static func controller(_ world: World, _ hands: (any Hands)?, _ jobs: SimulatedJobs) async -> ClusterReconciler {
+    private static func controller(_ world: World, _ executor: (any ActionExecutor)?, _ jobs: SimulatedJobs) async -> ClusterReconciler {
         let objects = ObjectStore(SimulatedStore(world))
         var log = Logger(label: "simulation") { _ in SwiftLogNoOpLogHandler() }
         log.logLevel = .critical
-        let simulated: any Hands = if let hands { hands } else { await SimulatedHands(world) }
+        let simulated: any ActionExecutor = if let executor { executor } else { await SimulatedExecutor(world) }
         return ClusterReconciler(
-            objects: objects, hands: simulated, clock: world.clock, baseDirectory: self.baseDirectory,
+            objects: objects, executor: simulated, clock: world.clock, baseDirectory: self.baseDirectory,
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in .utc }, mayAct: { true }, log: log,
             jobExecutor: jobs)
     }
@@ -62,7 +62,7 @@ public struct Runner {
             self.crashes += 1
             self.world.revive()
             self.jobs = SimulatedJobs()
-            self.reconciler = await Self.controller(self.world, self.hands, self.jobs)
+            self.reconciler = await Self.controller(self.world, self.executor, self.jobs)
             pause = .seconds(1)
         }
         await self.world.machine.pass(pause ?? .zero)

@@ -190,10 +190,10 @@ struct AccessTests {
         var spec = EtcdClusterSpec()
         spec.auth = auth
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        let hands = LiveHands(
+        let executor = LiveExecutor(
             runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock), clock: clock,
             disk: disk)
-        return await hands.observe(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))
+        return await executor.observe(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))
     }
 }
 

@@ -21,9 +21,9 @@ struct AdoptedSightTests {
         return EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec)
     }
 
-    private static func hands(_ old: OldCluster, isJoined: Bool = false) -> LiveHands {
+    private static func executor(_ old: OldCluster, isJoined: Bool = false) -> LiveExecutor {
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        return LiveHands(
+        return LiveExecutor(
             runtime: OneMember(isThere: isJoined), connector: old, archives: LogArchives(disk: disk, clock: clock),
             authorities: OldAccess(), clock: clock, disk: disk)
     }
@@ -32,7 +32,7 @@ struct AdoptedSightTests {
     func found() async throws {
         let old = OldCluster(leader: 2)
         old.state.withLock { $0.silent = ["http://10.0.0.3:2379"] }
-        let observed = await Self.hands(old).observe(Self.cluster(["http://10.0.0.1:2379"]))
+        let observed = await Self.executor(old).observe(Self.cluster(["http://10.0.0.1:2379"]))
         let seen = try #require(observed.adopted)
         #expect(seen.failure == nil && seen.membership?.clusterID == 0xC1 && seen.alarms.isEmpty)
         #expect(seen.members.map(\.endpoint) == (1...3).map { "http://10.0.0.\($0):2379" })
@@ -47,7 +47,7 @@ struct AdoptedSightTests {
     func localhost() async throws {
         let old = OldCluster(leader: 1)
         old.state.withLock { $0.urls[3] = "http://localhost:2379" }
-        let seen = try #require(await Self.hands(old).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
+        let seen = try #require(await Self.executor(old).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
         #expect(seen.members.map { $0.status != nil } == [true, true, false])
         #expect(seen.members[2].failure == "it answers at no known client URL")
         #expect(seen.members.map(\.isAsked) == [true, true, false])
@@ -58,7 +58,7 @@ struct AdoptedSightTests {
     func shared() async throws {
         let old = OldCluster(leader: 1)
         old.state.withLock { $0.shared = "http://etcd:2379" }
-        let seen = try #require(await Self.hands(old).observe(Self.cluster(["http://etcd:2379"])).adopted)
+        let seen = try #require(await Self.executor(old).observe(Self.cluster(["http://etcd:2379"])).adopted)
         #expect(seen.failure == nil && seen.members.map(\.endpoint) == (1...3).map { "http://10.0.0.\($0):2379" })
         #expect(old.state.withLock { $0.lists.last } == "http://10.0.0.1:2379")
     }
@@ -71,21 +71,21 @@ struct AdoptedSightTests {
             state.index = index
         }
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        let eyes = LiveEyes(
+        let observer = LiveObserver(
             runtime: OneMember(), connector: old, archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk)
         let place = MemberPlace(
             name: "orders-1", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/orders-1")
         var leader = StatusResponse()
         (leader.header.clusterID, leader.raftIndex) = (0xC1, 9)
-        #expect(await eyes.follower(place, of: leader)?.raftIndex == (index >= 9 ? index : nil))
+        #expect(await observer.follower(place, of: leader)?.raftIndex == (index >= 9 ? index : nil))
         leader.header.clusterID = 0xC2
-        #expect(await eyes.follower(place, of: leader) == nil)
+        #expect(await observer.follower(place, of: leader) == nil)
     }
 
     @Test("Without a leader the members are told of, and no list counts")
     func noLeader() async throws {
         let seen = try #require(
-            await Self.hands(OldCluster(leader: 0)).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
+            await Self.executor(OldCluster(leader: 0)).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
         #expect(seen.membership == nil && seen.members.count == 3 && seen.failure == "no leader gave its member list")
     }
 
@@ -94,14 +94,14 @@ struct AdoptedSightTests {
         let old = OldCluster(leader: 1)
         var cluster = Self.cluster(["http://10.0.0.1:2379"], clusterID: "c2")
         // Before it has begun, it is seen which one there is to approve.
-        #expect(await Self.hands(old).observe(cluster).adopted?.membership?.clusterID == 0xC1)
+        #expect(await Self.executor(old).observe(cluster).adopted?.membership?.clusterID == 0xC1)
         (cluster.status.clusterID, cluster.status.adoption) = ("c2", AdoptionStatus(source: AdoptSpec()))
-        let other = try #require(await Self.hands(old).observe(cluster).adopted)
+        let other = try #require(await Self.executor(old).observe(cluster).adopted)
         #expect(other.membership == nil && other.members.isEmpty)
         #expect(other.failure == "http://10.0.0.1:2379 answers for the cluster c1, not for c2")
         old.state.withLock { $0.strangers = ["http://10.0.0.2:2379"] }
         let both = try #require(
-            await Self.hands(old).observe(Self.cluster(["http://10.0.0.1:2379", "http://10.0.0.2:2379"])).adopted)
+            await Self.executor(old).observe(Self.cluster(["http://10.0.0.1:2379", "http://10.0.0.2:2379"])).adopted)
         #expect(both.membership == nil && both.failure?.contains("belong to different clusters") == true)
     }
 
@@ -110,11 +110,11 @@ struct AdoptedSightTests {
         let old = OldCluster(leader: 1)
         old.state.withLock { $0.urls[4] = "http://127.0.0.1:1" }
         let cluster = Self.cluster(["http://10.0.0.1:2379"], clusterID: "c1")
-        let hands = Self.hands(old, isJoined: true)
-        let observed = await hands.observe(cluster)
+        let executor = Self.executor(old, isJoined: true)
+        let observed = await executor.observe(cluster)
         #expect(observed.adopted?.members.map(\.entry.id) == [1, 2, 3] && observed.adopted?.membership?.members.count == 4)
         let via = ["http://10.0.0.1:2379", "http://127.0.0.1:1", "http://10.0.0.2:2379"]
-        _ = try await hands.perform(.removeMember(member: "b", id: 2, via: via), on: cluster)
+        _ = try await executor.perform(.removeMember(member: "b", id: 2, via: via), on: cluster)
         let (endpoints, shown) = old.state.withLock { ($0.removers, $0.shown) }
         #expect(endpoints == ["http://10.0.0.1:2379", "http://10.0.0.2:2379"])
         #expect(shown["http://10.0.0.2:2379"]??.certificate == "old" && shown["http://127.0.0.1:1"]??.certificate == nil)
@@ -127,16 +127,16 @@ struct AdoptedSightTests {
         let old = OldCluster(leader: 1)
         old.state.withLock { $0.urls[4] = "http://127.0.0.1:1" }
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        let eyes = LiveEyes(
+        let observer = LiveObserver(
             runtime: ConnectedMembers(), connector: old, archives: LogArchives(disk: disk, clock: clock), clock: clock,
             disk: disk)
         var cluster = Self.cluster(["http://10.0.0.1:2379"], clusterID: "c1")
-        let seen = try #require(await eyes.observe(cluster).adopted)
+        let seen = try #require(await observer.observe(cluster).adopted)
         // Nobody tells of the third one's machine.
         #expect(seen.members.map(\.clients) == [["10.0.0.8", "10.0.0.9"], [], nil])
         #expect(seen.clientsLeft == ["10.0.0.9"])
         cluster.spec.bootstrap?.adopt?.inPlace = true
-        #expect(await eyes.observe(cluster).adopted?.clientsLeft == nil, "in place, URLs stay")
+        #expect(await observer.observe(cluster).adopted?.clientsLeft == nil, "in place, URLs stay")
     }
 
     @Test("A controller looks for clients once a minute, and more often before the last old member goes")
@@ -152,13 +152,13 @@ struct AdoptedSightTests {
         let old = OldCluster(leader: 4)
         old.state.withLock { $0.urls = [4: "http://127.0.0.1:1"] }
         var cluster = Self.cluster(["http://10.0.0.1:2379"], clusterID: "c1")
-        let hands = Self.hands(old, isJoined: true)
-        let seen = try #require(await hands.observe(cluster).adopted)
+        let executor = Self.executor(old, isJoined: true)
+        let seen = try #require(await executor.observe(cluster).adopted)
         #expect(seen.members.isEmpty && seen.failure == nil && seen.membership?.members.map(\.id) == [4])
         cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
         cluster.status.adoption?.completedAt = Timestamp(seconds: 1)
         old.state.withLock { $0.leader = 0 }
-        #expect(await hands.observe(cluster).adopted == nil)
+        #expect(await executor.observe(cluster).adopted == nil)
         #expect(!old.state.withLock { $0.shown.keys.contains("http://10.0.0.1:2379") })
         // Its users stay.
         #expect(old.state.withLock { $0.shown["http://127.0.0.1:1"] }??.user?.password == "secret")

@@ -14,7 +14,7 @@ import Testing
 @testable import Planning
 
 /// Acts on a model of the cluster.
-private final class ModelHands: Hands {
+private final class ModelHands: ActionExecutor {
     private let model = Mutex(ModelCluster(name: "orders"))
 
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
@@ -39,7 +39,7 @@ struct ControllerTests {
         spec.replicas = 1
         let made = try await objects.create(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))
         let controller = ClusterController(
-            client: store, hands: ModelHands(), clock: clock, baseDirectory: "/", zones: { _ in nil },
+            client: store, executor: ModelHands(), clock: clock, baseDirectory: "/", zones: { _ in nil },
             metrics: ControllerMetrics(registry), log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let elected = try await store.put(PutRequest(key: Array(ObjectKey.election.utf8), value: [1])).header.revision
         let term = Leadership(

@@ -76,10 +76,10 @@ private struct Site {
     }
 
     func plans(_ runtime: any RuntimeReader) -> ClusterPlans {
-        let eyes = LiveEyes(
+        let observer = LiveObserver(
             runtime: runtime, connector: FakeConnector { _ in [] }, archives: self.archives, clock: self.clock, disk: self.disk)
         return ClusterPlans(
-            objects: ObjectReader(self.store), eyes: eyes, clock: self.clock, baseDirectory: "/srv", zones: { _ in nil })
+            objects: ObjectReader(self.store), observer: observer, clock: self.clock, baseDirectory: "/srv", zones: { _ in nil })
     }
 
     /// Lets the controller look at a cluster that is paused, so that it does nothing else.
@@ -89,11 +89,11 @@ private struct Site {
         let objects = ObjectStore(self.store)
         _ = try await objects.create(cluster)
         let (disk, store) = (self.disk, self.snapshots)
-        let hands = LiveHands(
+        let executor = LiveExecutor(
             runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
             archives: self.archives, clock: self.clock, disk: disk, boundsStoreWaits: false)
         let reconciler = ClusterReconciler(
-            objects: objects, hands: hands, clock: self.clock, baseDirectory: "/srv",
+            objects: objects, executor: executor, clock: self.clock, baseDirectory: "/srv",
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         _ = try await reconciler.reconcile("default", "orders")

@@ -14,7 +14,7 @@ import Testing
 @testable import Planning
 
 /// A model cluster whose snapshots take as long as the test wants: they report the progress that it sends, until it finishes.
-private final class SlowHands: Hands {
+private final class SlowHands: ActionExecutor {
     let clock = TestClock()
     let model = Mutex(ModelCluster(name: "orders"))
     let reports = AsyncStream.makeStream(of: ActionProgress.self)
@@ -55,15 +55,15 @@ struct ReconcilerTests {
     private struct Bench {
         let store: EmbeddedStore
         let objects: ObjectStore
-        let hands: SlowHands
+        let executor: SlowHands
         let reconciler: ClusterReconciler
 
         init() async throws {
             self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
             self.objects = ObjectStore(self.store)
-            self.hands = SlowHands()
+            self.executor = SlowHands()
             self.reconciler = ClusterReconciler(
-                objects: self.objects, hands: self.hands, clock: self.hands.clock, baseDirectory: "/",
+                objects: self.objects, executor: self.executor, clock: self.executor.clock, baseDirectory: "/",
                 requests: ClusterReconciler.listedRequests(self.objects), zones: { _ in nil }, mayAct: { true },
                 log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             var spec = EtcdClusterSpec()
@@ -78,7 +78,7 @@ struct ReconcilerTests {
         func turns(until isDone: (EtcdSnapshot?) -> Bool) async throws -> Bool {
             for _ in 0..<100 {
                 if isDone(try await self.snapshot()) { return true }
-                self.hands.clock.advance(by: .seconds(5))
+                self.executor.clock.advance(by: .seconds(5))
                 _ = try await self.reconciler.reconcile("default", "orders")
                 await self.reconciler.waitForJobs()
             }
@@ -88,7 +88,7 @@ struct ReconcilerTests {
         func cluster() async throws -> EtcdCluster { try #require(try await self.objects.list(EtcdCluster.self).items.first) }
 
         func turn(after time: Duration = .seconds(1)) async throws {
-            self.hands.clock.advance(by: time)
+            self.executor.clock.advance(by: time)
             _ = try await self.reconciler.reconcile("default", "orders")
         }
 
@@ -110,8 +110,8 @@ struct ReconcilerTests {
         let bench = try await Bench()
         try await bench.startSnapshot()
         for part in 0...2 {
-            bench.hands.reports.continuation.yield(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
-            try await waitUntil("it is reported") { bench.hands.reported.load(ordering: .sequentiallyConsistent) > part }
+            bench.executor.reports.continuation.yield(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
+            try await waitUntil("it is reported") { bench.executor.reported.load(ordering: .sequentiallyConsistent) > part }
             try await bench.turn(after: .seconds(8))
         }
         let progress = "streaming: 50 % (2.0 MiB of 4.0 MiB), about 16 s left"
@@ -119,7 +119,7 @@ struct ReconcilerTests {
         let job = try #require(try await bench.cluster().status.jobs.first)
         #expect(
             job.message == progress && job.doneBytes == 2 << 20 && job.totalBytes == 4 << 20 && job.bytesPerSecond == 128 << 10)
-        bench.hands.reports.continuation.finish()
+        bench.executor.reports.continuation.finish()
         #expect(try await bench.turns { $0?.status.phase == .succeeded })
         #expect(try await bench.snapshot()?.status.message == "")
         #expect(try await bench.cluster().status.jobs.isEmpty)
@@ -130,16 +130,16 @@ struct ReconcilerTests {
     func hungSnapshot() async throws {
         let bench = try await Bench()
         try await bench.startSnapshot()
-        bench.hands.reports.continuation.yield(ActionProgress(phase: "streaming", done: 512, total: nil))
-        try await waitUntil("it is reported") { bench.hands.reported.load(ordering: .sequentiallyConsistent) == 1 }
-        bench.hands.model.withLock { $0.change("orders-1") { $0.pid = nil } }
+        bench.executor.reports.continuation.yield(ActionProgress(phase: "streaming", done: 512, total: nil))
+        try await waitUntil("it is reported") { bench.executor.reported.load(ordering: .sequentiallyConsistent) == 1 }
+        bench.executor.model.withLock { $0.change("orders-1") { $0.pid = nil } }
         try await bench.turn()
-        #expect(bench.hands.model.withLock { $0.nodes[0].pid != nil })
+        #expect(bench.executor.model.withLock { $0.nodes[0].pid != nil })
         try await bench.turn(after: .seconds(60))
         #expect(try await bench.cluster().status.blocked.map(\.action) == ["TakeSnapshot s"])
         #expect(try await bench.cluster().status.jobs.map(\.message) == ["streaming: 512 B"])
         try await bench.turn(after: .seconds(60))
-        try await waitUntil("the job is cancelled") { bench.hands.wasCancelled.load(ordering: .sequentiallyConsistent) }
+        try await waitUntil("the job is cancelled") { bench.executor.wasCancelled.load(ordering: .sequentiallyConsistent) }
         #expect(try await bench.cluster().status.conditions.first { $0.type == "BackupReady" }?.reason == "Stalled")
         try await bench.store.close()
     }
@@ -151,7 +151,7 @@ struct ReconcilerTests {
         let (watchdog, key) = (StatusWatchdog(), try await bench.cluster().storeKey)
         func marked(inChecks count: Int) async -> Int {
             var marked = 0
-            for _ in 0..<count { marked += await watchdog.check(bench.objects, now: bench.hands.clock.now()).count }
+            for _ in 0..<count { marked += await watchdog.check(bench.objects, now: bench.executor.clock.now()).count }
             return marked
         }
         watchdog.watch(key)
@@ -160,11 +160,11 @@ struct ReconcilerTests {
         #expect(await marked(inChecks: 6) == 0)
         #expect(await marked(inChecks: 6) == 1)
         let stale = try await bench.cluster()
-        #expect(stale.status.phase == .degraded && stale.trouble(at: bench.hands.clock.now()) == "Status is stale")
+        #expect(stale.status.phase == .degraded && stale.trouble(at: bench.executor.clock.now()) == "Status is stale")
         #expect(!stale.status.conditions.contains { ["Available", "Quorate"].contains($0.type) && $0.status != .unknown })
         try await bench.turn()
         #expect(try await bench.cluster().status.phase == .running)
-        #expect(try await bench.cluster().trouble(at: bench.hands.clock.now()) == "")
+        #expect(try await bench.cluster().trouble(at: bench.executor.clock.now()) == "")
         try await bench.store.close()
     }
 
@@ -172,7 +172,7 @@ struct ReconcilerTests {
     func failureEvents() async throws {
         let bench = try await Bench()
         let words = ["no answer within 7 seconds", "no answer within 7 seconds", "disk full"]
-        bench.hands.failures.withLock { failures in
+        bench.executor.failures.withLock { failures in
             failures = words.map { ActionError(action: "TakeSnapshot", reason: "Unreachable", message: $0) }.reversed()
         }
         try await bench.ask()
@@ -225,7 +225,7 @@ struct ReconcilerTests {
     func heldObject() async throws {
         let bench = try await Bench()
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: "default", name: "orders")
-        _ = try await bench.turns { _ in bench.hands.model.withLock { $0.nodes.contains { $0.pid != nil } } }
+        _ = try await bench.turns { _ in bench.executor.model.withLock { $0.nodes.contains { $0.pid != nil } } }
         var cluster = try #require(try await bench.objects.get(EtcdCluster.self, key: key))
         cluster.metadata.deletionTimestamp = Timestamp(seconds: 1_800_000_000)
         cluster.metadata.finalizers = ["quorate.dev/members", "example.com/hold"]
@@ -233,7 +233,7 @@ struct ReconcilerTests {
         while try await bench.reconciler.reconcile("default", "orders") != nil {}
         let held = try #require(try await bench.objects.get(EtcdCluster.self, key: key))
         #expect(held.metadata.finalizers == ["example.com/hold"])
-        #expect(bench.hands.model.withLock { $0.nodes.allSatisfy { $0.pid == nil } })
+        #expect(bench.executor.model.withLock { $0.nodes.allSatisfy { $0.pid == nil } })
         // There is nothing left to do for the controller.
         #expect(try await bench.reconciler.reconcile("default", "orders") == nil)
         #expect(try await bench.objects.get(EtcdCluster.self, key: key) == held)
@@ -244,21 +244,21 @@ struct ReconcilerTests {
     func fullStore() async throws {
         let bench = try await Bench()
         _ = try await bench.turns { _ in
-            bench.hands.model.withLock { $0.nodes.count == 1 && $0.nodes[0].pid != nil && !$0.agreements.isEmpty }
+            bench.executor.model.withLock { $0.nodes.count == 1 && $0.nodes[0].pid != nil && !$0.agreements.isEmpty }
         }
         for _ in 0..<20 { _ = try await bench.reconciler.reconcile("default", "orders") }
         let full = ObjectStore(FullStore(store: bench.store))
         let reconciler = ClusterReconciler(
-            objects: full, hands: bench.hands, clock: bench.hands.clock, baseDirectory: "/",
+            objects: full, executor: bench.executor, clock: bench.executor.clock, baseDirectory: "/",
             requests: ClusterReconciler.listedRequests(full), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        bench.hands.model.withLock { $0.change("orders-1") { $0.pid = nil } }
+        bench.executor.model.withLock { $0.change("orders-1") { $0.pid = nil } }
         await #expect(throws: ObjectStoreError.self) { _ = try await reconciler.reconcile("default", "orders") }
-        #expect(bench.hands.model.withLock { $0.nodes.count == 1 && $0.nodes[0].pid != nil })
+        #expect(bench.executor.model.withLock { $0.nodes.count == 1 && $0.nodes[0].pid != nil })
 
         // Who asks for the cluster is told.
         let kept = KeptStore(
-            FullStore(store: bench.store), prefix: ObjectKey.root, clock: bench.hands.clock,
+            FullStore(store: bench.store), prefix: ObjectKey.root, clock: bench.executor.clock,
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let told = ObjectReader(ToldStore(kept))
         let before = try #require(try await told.list(EtcdCluster.self).items.first)

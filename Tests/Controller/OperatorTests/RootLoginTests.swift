@@ -19,7 +19,7 @@ struct RootLoginTests {
         return EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec)
     }
 
-    private static func hands(_ etcd: FakeUsers, _ passwords: Passwords) -> LiveHands {
+    private static func executor(_ etcd: FakeUsers, _ passwords: Passwords) -> LiveExecutor {
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
         let connector = FakeConnector(
             status: { _ throws(EtcdError) in
@@ -33,7 +33,7 @@ struct RootLoginTests {
                 try etcd.admit(user)
                 return RangeResponse()
             })
-        return LiveHands(
+        return LiveExecutor(
             runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock),
             authorities: passwords, clock: clock, disk: disk)
     }
@@ -43,33 +43,33 @@ struct RootLoginTests {
         let (etcd, passwords) = (FakeUsers(), Passwords(wanted: "new", kept: ["old"]))
         // Root was there, and can have no password.
         etcd.state.withLock { $0.passwords["root"] = .some(nil) }
-        let hands = Self.hands(etcd, passwords)
-        _ = await hands.observe(Self.cluster())
+        let executor = Self.executor(etcd, passwords)
+        _ = await executor.observe(Self.cluster())
         etcd.state.withLock { $0.stepsLeft = steps }
-        _ = try? await hands.perform(.enableAuthentication(via: ["http://127.0.0.1:1"]), on: Self.cluster())
+        _ = try? await executor.perform(.enableAuthentication(via: ["http://127.0.0.1:1"]), on: Self.cluster())
         etcd.state.withLock { $0.stepsLeft = nil }
-        let observed = await hands.observe(Self.cluster())
+        let observed = await executor.observe(Self.cluster())
         #expect(observed.isAuthEnabled == (steps >= 5) && observed.root?.login == .asSpecified)
         if !etcd.isEnabled {
-            _ = try await hands.perform(.enableAuthentication(via: ["http://127.0.0.1:1"]), on: Self.cluster())
+            _ = try await executor.perform(.enableAuthentication(via: ["http://127.0.0.1:1"]), on: Self.cluster())
         }
         #expect(etcd.isEnabled && etcd.password == "new" && passwords.all == ["new", "old"])
-        #expect(await hands.observe(Self.cluster()).root?.login == .asSpecified)
+        #expect(await executor.observe(Self.cluster()).root?.login == .asSpecified)
     }
 
     @Test("With an earlier password the controller comes in, and gives root the one that the spec names")
     func changing() async throws {
         let (etcd, passwords) = (FakeUsers(), Passwords(wanted: "new", kept: ["older", "old"]))
         etcd.state.withLock { ($0.passwords["root"], $0.isEnabled) = ("old", true) }
-        let hands = Self.hands(etcd, passwords)
-        let observed = await hands.observe(Self.cluster())
+        let executor = Self.executor(etcd, passwords)
+        let observed = await executor.observe(Self.cluster())
         #expect(observed.root?.login == .otherwise && observed.isAuthEnabled == true && observed.userRefusal == nil)
-        _ = try await hands.perform(.changeRootPassword(via: ["http://127.0.0.1:1"]), on: Self.cluster())
+        _ = try await executor.perform(.changeRootPassword(via: ["http://127.0.0.1:1"]), on: Self.cluster())
         #expect(etcd.password == "new" && passwords.all == ["new", "older", "old"])
-        #expect(await hands.observe(Self.cluster()).root?.login == .asSpecified)
+        #expect(await executor.observe(Self.cluster()).root?.login == .asSpecified)
         // Whoever was let in shows no other password, which would be refused and remembered as wrong.
         let before = etcd.refusals
-        _ = await hands.observe(Self.cluster())
+        _ = await executor.observe(Self.cluster())
         #expect(etcd.refusals == before)
     }
 
@@ -78,7 +78,7 @@ struct RootLoginTests {
         for isRight in [true, false] {
             let (etcd, passwords) = (FakeUsers(), Passwords(wanted: "mine", kept: []))
             etcd.state.withLock { ($0.passwords["root"], $0.isEnabled) = (isRight ? "mine" : "theirs", true) }
-            let observed = await Self.hands(etcd, passwords).observe(Self.cluster())
+            let observed = await Self.executor(etcd, passwords).observe(Self.cluster())
             #expect(observed.root?.login == (isRight ? .asSpecified : .refused))
             #expect((observed.userRefusal == nil) == isRight && passwords.all == (isRight ? ["mine"] : []))
         }

@@ -419,7 +419,7 @@ struct SentArchiveTests {
         let (bucket, disk, clock) = (OneBucket(), SimulatedDisk(seed: 1), SystemClock())
         bucket.isAway(true)
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
-        let hands = LiveHands(
+        let executor = LiveExecutor(
             runtime: ProcessRuntime(disk: disk, clock: clock), connector: FakeConnector(),
             archives: LogArchives(disk: everywhere, clock: clock), clock: clock, disk: everywhere, buckets: bucket)
         var metadata = ObjectMeta(name: "orders")
@@ -428,12 +428,12 @@ struct SentArchiveTests {
         var question = TargetQuestion(
             asker: "r", target: .revision(7), snapshots: [], clusterID: "abc", from: "s3://etcd/orders/a.snapshot")
         // A preview says so at once.
-        guard case .resolved(.refused) = try await hands.perform(.resolveTarget(question), on: cluster) else {
+        guard case .resolved(.refused) = try await executor.perform(.resolveTarget(question), on: cluster) else {
             Issue.record("the preview is not refused")
             return
         }
         question.stagesData = true
-        let error = await #expect(throws: ActionError.self) { try await hands.perform(.resolveTarget(question), on: cluster) }
+        let error = await #expect(throws: ActionError.self) { try await executor.perform(.resolveTarget(question), on: cluster) }
         #expect(error?.reason == ActionError.storeAway, "\(error?.message ?? "")")
     }
 

@@ -16,10 +16,10 @@ import WriteAheadLog
 struct UpgradeTests {
     private static let clock = SystemClock()
 
-    private static func hands(_ disk: SimulatedDisk) -> LiveHands {
+    private static func executor(_ disk: SimulatedDisk) -> LiveExecutor {
         var settings = ProcessRuntime.Settings()
         settings.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
-        return LiveHands(
+        return LiveExecutor(
             runtime: ProcessRuntime(disk: disk, clock: self.clock, settings: settings), connector: FakeConnector { _ in [] },
             store: { place in
                 DirectorySnapshotStore(path: place.path, disk: disk) { path, _ throws(BackupError) in
@@ -61,7 +61,7 @@ struct UpgradeTests {
         cluster.status.clusterID = "abc"
         for id in ["abc", "fff"] {
             cluster.status.clusterID = id
-            let observed = await Self.hands(disk).observe(cluster)
+            let observed = await Self.executor(disk).observe(cluster)
             #expect(observed.runtimeFailure == nil)
             #expect(observed.processes.map(\.place.name) == ["orders-1", "orders-2", "orders-3"])
             #expect(
@@ -70,6 +70,6 @@ struct UpgradeTests {
         }
         var other = cluster
         (other.metadata.uid, other.metadata.namespace, other.status.clusterID) = ("u2", "team", "abc")
-        #expect(await Self.hands(disk).observe(other).processes.isEmpty)
+        #expect(await Self.executor(disk).observe(other).processes.isEmpty)
     }
 }

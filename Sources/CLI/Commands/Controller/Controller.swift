@@ -45,9 +45,9 @@ enum Controller {
         let everywhere = stores.disk(over: members, scratch: "\(absolutePath(options.dataDirectory))/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
-        let (hands, eyes) = self.handsAndEyes(connector, runtime, everywhere, clock, archives, authorities)
+        let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, clock, archives, authorities)
         let controller = ClusterController(
-            client: memory.client, hands: hands, clock: clock, baseDirectory: options.baseDirectory,
+            client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: ControllerMetrics(registry), log: log)
         let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
         let drills = DrillSchedules(
@@ -58,8 +58,8 @@ enum Controller {
         var services: [any Service] = doors.all.map { door in
             ConsoleServer(
                 store: ToldStore(memory.client), clock: clock, metrics: registry,
-                planner: Plans(ObjectReader(memory.client), eyes, files, clock, disk, options, archives: everywhere),
-                authorities: authorities, undeleter: hands,
+                planner: Plans(ObjectReader(memory.client), observer, files, clock, disk, options, archives: everywhere),
+                authorities: authorities, undeleter: executor,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: door.address, security: door.security, key: door.key, version: Version.number,
                 joinCommand: self.joinCommand(options, machines), disk: members, logger: log,
@@ -168,18 +168,18 @@ enum Controller {
         return ProcessRuntime(disk: disk, clock: clock, settings: members)
     }
 
-    private static func handsAndEyes(
+    private static func executorAndObserver(
         _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ clock: SystemClock, _ archives: LogArchives,
         _ authorities: ClusterAuthorities
-    ) -> (LiveHands, LiveEyes) {
+    ) -> (LiveExecutor, LiveObserver) {
         let stores = OpenStores.shared
-        let hands = LiveHands(
+        let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: MemberMetrics())
-        let eyes = LiveEyes(
+        let observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
-        return (hands.comparingData(), eyes)
+        return (executor.comparingData(), observer)
     }
 
     /// Makes what `quorate host token` prints.
@@ -364,13 +364,13 @@ private struct Plans: PlanProvider {
 
     /// - Parameter archives: Reads by path what is in any backup store.
     init(
-        _ objects: ObjectReader, _ eyes: LiveEyes, _ files: SpecFiles, _ clock: SystemClock, _ disk: RealDisk,
+        _ objects: ObjectReader, _ observer: LiveObserver, _ files: SpecFiles, _ clock: SystemClock, _ disk: RealDisk,
         _ options: RunOptions, archives: any Disk
     ) {
         self.files = files
         self.archives = archives
         self.plans = ClusterPlans(
-            objects: objects, eyes: eyes, clock: clock, baseDirectory: options.baseDirectory,
+            objects: objects, observer: observer, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) })
     }
 

@@ -88,7 +88,7 @@ final class SentRecords: Sendable {
     }
 }
 
-extension LiveHands {
+extension LiveExecutor {
     /// Keeps beside the members, and beside their snapshots, what a new controller needs if this one's memory is lost.
     func keepRecord(of cluster: EtcdCluster, _ observed: ObservedCluster) async {
         let places = Places(cluster)

@@ -176,13 +176,13 @@ final class DataWatch: Sendable {
     }
 }
 
-extension LiveHands {
+extension LiveExecutor {
     /// The same hands, which compare members' data too.
-    public func comparingData() -> LiveHands {
-        var hands = self
-        hands.dataWatch = DataWatch(self.clock)
-        hands.migrationWatch = MigrationWatch(self.clock)
-        return hands
+    public func comparingData() -> LiveExecutor {
+        var executor = self
+        executor.dataWatch = DataWatch(self.clock)
+        executor.migrationWatch = MigrationWatch(self.clock)
+        return executor
     }
 
     /// Adds the results of the last comparisons, and begins those that are due.

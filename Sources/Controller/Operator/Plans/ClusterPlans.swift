@@ -8,7 +8,7 @@ public import Resources
 /// to write with.
 public struct ClusterPlans: Sendable {
     private let objects: ObjectReader
-    private let eyes: any Eyes
+    private let observer: any ClusterObserver
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
@@ -17,11 +17,11 @@ public struct ClusterPlans: Sendable {
     ///   - baseDirectory: See ``ClusterReconciler``.
     ///   - zones: The rules of a time zone, by IANA name.
     public init(
-        objects: ObjectReader, eyes: any Eyes, clock: any WallClock, baseDirectory: String,
+        objects: ObjectReader, observer: any ClusterObserver, clock: any WallClock, baseDirectory: String,
         zones: @escaping @Sendable (String) -> ZoneRules?
     ) {
         self.objects = objects
-        self.eyes = eyes
+        self.observer = observer
         self.clock = clock
         self.baseDirectory = baseDirectory
         self.zones = zones
@@ -38,7 +38,7 @@ public struct ClusterPlans: Sendable {
             cluster.metadata.annotations[SpecFileNote.annotation] = nil
         }
         var input = try await self.input(for: cluster)
-        if Draft(input).changesEngine { input.observed.engineRefusal = await self.eyes.engineRefusal(of: cluster) }
+        if Draft(input).changesEngine { input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster) }
         var plan = Planner.plan(input)
         if dropsAuth {
             plan.summary +=
@@ -66,13 +66,13 @@ public struct ClusterPlans: Sendable {
 
     /// What the reconciler would see once it has freed what no cluster uses.
     private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
-        let observed = await self.eyes.observe(cluster)
+        let observed = await self.observer.observe(cluster)
         guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil,
-            let mark = try await self.objects.unused(await self.eyes.unusedMarks(of: cluster)).first
+            let mark = try await self.objects.unused(await self.observer.unusedMarks(of: cluster)).first
         else { return observed }
         var marked = cluster
         marked.metadata.uid = mark
-        return await self.eyes.observe(marked)
+        return await self.observer.observe(marked)
     }
 }
 

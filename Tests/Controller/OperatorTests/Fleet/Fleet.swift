@@ -46,11 +46,11 @@ struct Fleet {
         let client = KeptStore(self.store, prefix: ObjectKey.root, clock: self.clock, log: log)
         self.objects = ObjectStore(client)
         for spec in specs { _ = try await self.objects.create(spec) }
-        let live = LiveHands(
+        let live = LiveExecutor(
             runtime: FleetRuntime(clusters: self.clusters), connector: FleetConnector(clusters: self.clusters, image: image),
             archives: LogArchives(disk: RealDisk(), clock: self.clock), clock: self.clock, disk: RealDisk())
         let controller = ClusterController(
-            client: client, hands: FleetHands(clusters: self.clusters, live: live, clock: self.clock), clock: self.clock,
+            client: client, executor: FleetHands(clusters: self.clusters, live: live, clock: self.clock), clock: self.clock,
             baseDirectory: self.directory, zones: { _ in .utc }, metrics: ControllerMetrics(MetricsRegistry()),
             log: log)
         let election = PutRequest(key: Array(ObjectKey.election.utf8), value: [1])

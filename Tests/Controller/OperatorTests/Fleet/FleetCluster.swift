@@ -114,9 +114,9 @@ struct FleetClusters: Sendable {
 }
 
 /// Looks at the fleet, and keeps its snapshots, as the controller does in production. What else is to be done does the model.
-struct FleetHands: Hands {
+struct FleetHands: ActionExecutor {
     let clusters: FleetClusters
-    let live: LiveHands
+    let live: LiveExecutor
     let clock: TestClock
 
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {

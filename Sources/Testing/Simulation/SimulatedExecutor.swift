@@ -5,17 +5,17 @@ public import Resources
 internal import Runtimes
 internal import WALArchive
 
-/// The operator's own hands on the simulated machine: only processes, connections, disk and time are not real. What they do
-/// meets the faults of the plan, and what must hold is checked after it.
-public struct SimulatedHands: Hands {
+/// The production executor on simulated processes, connections, disks and time. It injects the planned faults, and checks the
+/// invariants after each action.
+public struct SimulatedExecutor: ActionExecutor {
     private let world: World
-    private let live: LiveHands
+    private let live: LiveExecutor
 
     public init(_ world: World) async {
         self.world = world
         let machine = world.machine
         let disk = await machine.disk
-        self.live = LiveHands(
+        self.live = LiveExecutor(
             runtime: machine, connector: SimulatedConnector(machine: machine),
             archives: LogArchives(disk: disk, clock: world.clock), clock: world.clock, disk: disk, freeBytes: { _ in nil },
             boundsStoreWaits: false)

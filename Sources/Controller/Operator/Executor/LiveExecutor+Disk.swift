@@ -4,7 +4,7 @@ public import Platform
 public import Runtimes
 public import WALArchive
 
-extension LiveEyes {
+extension LiveObserver {
     /// Eyes for snapshots in directories of the disk that members are on, and in buckets.
     public init(
         runtime: any RuntimeReader, connector: any EtcdConnector, archives: LogArchives,
@@ -19,7 +19,7 @@ extension LiveEyes {
     }
 }
 
-extension LiveHands {
+extension LiveExecutor {
     /// Hands that keep snapshots in directories of the disk that members are on, and in buckets.
     /// - Parameters:
     ///   - disk: Reads by path what is in any store.

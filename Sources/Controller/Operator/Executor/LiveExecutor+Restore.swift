@@ -5,7 +5,7 @@ internal import Platform
 internal import Recovery
 internal import Runtimes
 
-extension LiveHands {
+extension LiveExecutor {
     typealias Report = @Sendable (ActionProgress) -> Void
 
     /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.

@@ -8,8 +8,8 @@ public import Resources
 public import Runtimes
 public import WALArchive
 
-/// Observes and acts in production: through a runtime for the processes, etcd's API, and the snapshot stores.
-public struct LiveHands: Hands {
+/// The production executor. It acts through a runtime, etcd's API and the backup stores.
+public struct LiveExecutor: ActionExecutor {
     let runtime: any Runtime
     let connector: any EtcdConnector
     let store: @Sendable (BackupPlace) -> any SnapshotStore
@@ -55,7 +55,7 @@ public struct LiveHands: Hands {
     }
 }
 
-extension LiveEyes {
+extension LiveObserver {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var observed = ObservedCluster()
         let beganAt = self.clock.now()

@@ -7,9 +7,8 @@ public import Resources
 public import Runtimes
 public import WALArchive
 
-/// Observes in production. Whatever it looks through can only be read, so a plan that looks with it changes nothing: no mark on
-/// a directory or a snapshot, no archive, no file.
-public struct LiveEyes: Eyes {
+/// The production observer. It has read-only access to runtimes and backup stores, so a plan writes no mark, archive or file.
+public struct LiveObserver: ClusterObserver {
     let runtime: any RuntimeReader
     private let connector: any EtcdConnector
     let store: @Sendable (BackupPlace) -> any SnapshotReader
@@ -25,7 +24,7 @@ public struct LiveEyes: Eyes {
     var archiveListings: ArchiveListings?
 
     /// How long one member may take to answer.
-    static let probeTimeout = LiveHands.probeTimeout
+    static let probeTimeout = LiveExecutor.probeTimeout
 
     /// Eyes for those who change nothing.
     /// - Parameter archives: Of these only what they last found is read.
@@ -39,7 +38,7 @@ public struct LiveEyes: Eyes {
         self.init(
             runtime: runtime, connector: connector, store: store,
             listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(5)) },
-            archives: SeenArchives { await archives.observation(of: $0) },
+            archives: ObservedArchives { await archives.observation(of: $0) },
             authorities: authorities, credentials: Credentials(), clock: clock, clientLooks: nil)
     }
 
@@ -121,8 +120,8 @@ protocol ArchiveReader: Sendable {
     func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation?
 }
 
-/// What the archives last found.
-private struct SeenArchives: ArchiveReader {
+/// Reads the last reported state of the WAL archives, and starts none.
+private struct ObservedArchives: ArchiveReader {
     let look: @Sendable (String) async -> ArchiveObservation?
 
     func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
@@ -133,13 +132,13 @@ private struct SeenArchives: ArchiveReader {
 
 // MARK: While leading
 
-extension LiveHands {
+extension LiveExecutor {
     /// Observes, and keeps in order what it comes by: places and snapshots without a mark get one, and the archive follows what
     /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var unsynchronized: String?
         do { try await self.authorities.synchronize(cluster) } catch { unsynchronized = error.message }
-        var observed = await self.eyes.observe(cluster)
+        var observed = await self.observer.observe(cluster)
         if let unsynchronized {
             observed.authorities = nil
             observed.authorityFailure = unsynchronized
@@ -156,22 +155,23 @@ extension LiveHands {
     }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
-        await self.eyes.unusedMarks(of: cluster)
+        await self.observer.unusedMarks(of: cluster)
     }
 
-    private var eyes: LiveEyes {
+    private var observer: LiveObserver {
         let store = self.store
-        var eyes = LiveEyes(
-            runtime: TendedRuntime(runtime: self.runtime), connector: self.connector,
-            store: { TendedSnapshots(store: store($0)) }, listings: { [listings] _ in listings },
+        var observer = LiveObserver(
+            runtime: ClaimingRuntimeReader(runtime: self.runtime), connector: self.connector,
+            store: { ClaimingSnapshotReader(store: store($0)) }, listings: { [listings] _ in listings },
             archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientLooks: self.clientLooks)
-        eyes.archiveListings = self.archiveListings
-        return eyes
+        observer.archiveListings = self.archiveListings
+        return observer
     }
 }
 
-private struct TendedRuntime: RuntimeReader {
+/// Reads the runtime for the reconciler, and lets it repair ownership marks on the way.
+private struct ClaimingRuntimeReader: RuntimeReader {
     let runtime: any Runtime
 
     func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
@@ -198,7 +198,8 @@ private struct TendedRuntime: RuntimeReader {
     }
 }
 
-private struct TendedSnapshots: SnapshotReader {
+/// Lists snapshots for the reconciler, and lets the store repair ownership marks on the way.
+private struct ClaimingSnapshotReader: SnapshotReader {
     let store: any SnapshotStore
 
     func list() async throws(BackupError) -> SnapshotListing { try await self.store.list() }

@@ -1,8 +1,8 @@
 public import ClusterState
 public import Resources
 
-/// How a plan observes a cluster: it has no way to change anything.
-public protocol Eyes: Sendable {
+/// Observes a cluster, and cannot change it. Plans use this.
+public protocol ClusterObserver: Sendable {
     /// Observes everything once, with at most one probe of each member. Never throws: the observation names what could not be
     /// read.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
@@ -12,13 +12,12 @@ public protocol Eyes: Sendable {
     func engineRefusal(of cluster: EtcdCluster) async -> String?
 }
 
-extension Eyes {
+extension ClusterObserver {
     public func engineRefusal(of cluster: EtcdCluster) async -> String? { nil }
 }
 
-/// How the operator observes a cluster and carries out an action: on the machine in production, in a simulation in tests.
-/// `decide` uses neither.
-public protocol Hands: Sendable {
+/// Observes a cluster and carries out actions on it, in production or in a simulation. `decide` never calls it.
+public protocol ActionExecutor: Sendable {
     /// Observes as ``Eyes`` do, and keeps in order what it comes by, such as marks.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
     /// See ``RuntimeReader/unusedMarks(of:)``.
@@ -31,7 +30,7 @@ public protocol Hands: Sendable {
     ) async throws -> Outcome
 }
 
-extension Hands {
+extension ActionExecutor {
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
 
     public func perform(

@@ -25,7 +25,7 @@ private struct Answer: Sendable {
     var leads: Bool { self.status.map { $0.leader != 0 && $0.leader == $0.header.memberID } ?? false }
 }
 
-extension LiveEyes {
+extension LiveObserver {
     /// Finds what the members of the adopted cluster accept; nil where none is or was adopted.
     func adoption(of cluster: EtcdCluster, _ places: Places, _ observed: ObservedCluster) async -> Adoption? {
         guard let spec = places.adopted else { return nil }
@@ -228,7 +228,7 @@ extension ObservedCluster {
 
     /// The term of the member of ours that leads; 0 where none does.
     fileprivate func leaderTerm(of clusterID: UInt64) -> UInt64 {
-        guard let leader = LiveEyes.leader(self, of: clusterID) else { return 0 }
+        guard let leader = LiveObserver.leader(self, of: clusterID) else { return 0 }
         return self.probes.first { $0.name == leader }?.status?.raftTerm ?? 0
     }
 }

@@ -19,7 +19,7 @@ import Testing
 
 /// What the controller does in production to a bucket, which is in memory here: `Decide` is not asked.
 @Suite("The controller's hands on a bucket")
-struct BucketHandsTests {
+struct BucketExecutorTests {
     @Test("Snapshots are taken into it, the old ones removed, and one is restored; while it is away, nothing is half done")
     func life() async throws {
         let machine = try await Machine()
@@ -86,7 +86,7 @@ struct BucketHandsTests {
 private struct Machine {
     let directory: String
     let bucket = HandsBucket()
-    private let hands: LiveHands
+    private let executor: LiveExecutor
     private let cluster: EtcdCluster
 
     init() async throws {
@@ -102,7 +102,7 @@ private struct Machine {
         }
         var settings = ProcessRuntime.Settings()
         settings.portDirectory = "\(self.directory)/ports"
-        self.hands = LiveHands(
+        self.executor = LiveExecutor(
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: settings),
             connector: FakeConnector(status: status, image: try await Self.image()),
             archives: LogArchives(disk: disk, clock: clock), clock: clock,
@@ -129,7 +129,7 @@ private struct Machine {
     }
 
     @discardableResult
-    func perform(_ action: Action) async throws -> Outcome { try await self.hands.perform(action, on: self.cluster) }
+    func perform(_ action: Action) async throws -> Outcome { try await self.executor.perform(action, on: self.cluster) }
 
     /// Builds the data of a restore, as the controller does before it stops any member.
     func build(from source: String) async throws -> ResolvedTarget {
@@ -161,7 +161,7 @@ private struct Machine {
 
     /// The snapshots that the hands see.
     var listed: [String]? {
-        get async { await self.hands.observe(self.cluster).snapshots?.snapshots.map(\.name) }
+        get async { await self.executor.observe(self.cluster).snapshots?.snapshots.map(\.name) }
     }
 }
 

@@ -11,7 +11,7 @@ internal import Runtimes
 internal import Synchronization
 internal import WALArchive
 
-extension LiveHands {
+extension LiveExecutor {
     public func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
         try await self.perform(action, on: cluster) { _ in }
     }

@@ -9,7 +9,7 @@ internal import Resources
 internal import Runtimes
 internal import WALArchive
 
-extension LiveHands {
+extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
     func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places) async throws -> SnapshotProof {
         let path = try SnapshotLocation.parse(manifest.uri).path

@@ -10,10 +10,10 @@ public import Resources
 internal import Runtimes
 internal import Synchronization
 
-extension LiveHands: KeyUndeleter {
+extension LiveExecutor: KeyUndeleter {
     public func undelete(_ order: UndeleteOrder, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
         AsyncStream { stream in
-            let work = UndeleteWork(hands: self, order: order, cluster: cluster) { stream.yield($0) }
+            let work = UndeleteWork(executor: self, order: order, cluster: cluster) { stream.yield($0) }
             let task = Task {
                 await work.run()
                 stream.finish()
@@ -28,7 +28,7 @@ extension LiveHands: KeyUndeleter {
 /// A snapshot of the running cluster says what is missing; it has everything that was acknowledged before. The moment comes
 /// from that snapshot's own history, or from the backups. Nothing but the missing keys is written, and nothing is stopped.
 private struct UndeleteWork: Sendable {
-    let hands: LiveHands
+    let executor: LiveExecutor
     let order: UndeleteOrder
     let cluster: EtcdCluster
     let tell: @Sendable ([UndeleteNews]) -> Void
@@ -38,7 +38,7 @@ private struct UndeleteWork: Sendable {
     /// Keys that are told at once.
     private static let page = 500
 
-    private var disk: any Disk { self.hands.disk }
+    private var disk: any Disk { self.executor.disk }
     private var places: Places { Places(self.cluster) }
 
     /// The member that is asked, and what it said.
@@ -89,7 +89,7 @@ private struct UndeleteWork: Sendable {
     // MARK: Looking
 
     private func lookAtCluster(_ scratch: UndeleteScratch) async throws -> Source {
-        let observed = await self.hands.observe(self.cluster)
+        let observed = await self.executor.observe(self.cluster)
         let answering = observed.probes.filter { $0.status?.isLearner == false }.sorted { left, right in
             func term(_ probe: MemberProbe) -> UInt64 {
                 guard let status = probe.status, status.leader == status.header.memberID else { return 0 }
@@ -108,14 +108,14 @@ private struct UndeleteWork: Sendable {
                     "no member of \(self.cluster.metadata.name) answers\(failure). Keys come back into a cluster that runs; "
                     + "`quorate restore \(self.cluster.metadata.name)` brings the whole cluster back.")
         }
-        let connection = self.hands.connect([first])
+        let connection = self.executor.connect([first])
         // The member answers this when it has all that was acknowledged before.
         _ = try await connection.range(RangeRequest(key: [0], keysOnly: true))
         let status = try await connection.status()
         try self.checkRoom(for: status.dbSize)
         let path = "\(scratch.path)/now.snapshot"
         let file = ReceivedFile(try self.disk.open(path, .createNew))
-        let pace = Pace(self.hands.clock)
+        let pace = Pace(self.executor.clock)
         try await connection.snapshot { chunk in
             let done = try await file.append(chunk.blob)
             if pace.isDue { self.tell([.progress("Looking at the cluster", done: done, total: status.dbSize)]) }
@@ -144,7 +144,7 @@ private struct UndeleteWork: Sendable {
         question.deletedUntil = self.order.deletedUntil
         question.source = self.order.from ?? ""
         let (asked, disk) = (question, self.disk)
-        let pace = Pace(self.hands.clock)
+        let pace = Pace(self.executor.clock)
         let progress: @Sendable (RecoveryProgress) -> Void = { progress in
             if pace.isDue { self.tell([.progress(progress.step.rawValue, done: progress.done, total: progress.total)]) }
         }
@@ -165,27 +165,27 @@ private struct UndeleteWork: Sendable {
 
     /// Waits until the archive has what the cluster has, but not for long.
     private func awaitArchive(reaching index: UInt64) async throws {
-        let start = self.hands.clock.uptime()
+        let start = self.executor.clock.uptime()
         var isTold = false
-        while let archive = await self.hands.observe(self.cluster).archive {
+        while let archive = await self.executor.observe(self.cluster).archive {
             // What has not arrived in a bucket is read here.
             let last = (archive.spool?.position ?? archive.position).index
             guard last < index else { return }
             let gap = "entries \(last + 1) to \(index)"
-            guard self.hands.clock.uptime() - start < Self.archivePatience else {
+            guard self.executor.clock.uptime() - start < Self.archivePatience else {
                 let why = archive.failure.map { ": \($0)" } ?? ""
                 return self.tell([.note("the archive still lacks \(gap)\(why); changes in those entries are not known")])
             }
             if !isTold { self.tell([.note("waiting for the archive, which lacks \(gap)")]) }
             isTold = true
-            try await self.hands.clock.sleep(for: .milliseconds(300))
+            try await self.executor.clock.sleep(for: .milliseconds(300))
         }
     }
 
     /// The snapshots and archives that lead to the moment.
     private func backups(of clusterID: String) async throws -> (paths: [String], backups: BackupSource?) {
         let places = self.places
-        let listing = try await self.hands.store(places.backups).list(of: places.snapshotOwner)
+        let listing = try await self.executor.store(places.backups).list(of: places.snapshotOwner)
         var backups: BackupSource
         if let from = self.order.from {
             let path = try SnapshotLocation.parse(from).path
@@ -244,7 +244,7 @@ private struct UndeleteWork: Sendable {
     }
 
     private func write(_ found: Undeletion, to endpoints: [String]) async throws {
-        let writer = UndeleteWriter(client: self.hands.connect(endpoints), clock: self.hands.clock)
+        let writer = UndeleteWriter(client: self.executor.connect(endpoints), clock: self.executor.clock)
         let keys = found.missing
         var result = UndeleteResult()
         for batch in UndeleteWriter.batches(keys.map { ($0.key.count, $0.size) }) {

@@ -5,7 +5,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension LiveEyes {
+extension LiveObserver {
     /// Finds the password with which members let the controller in as root, and uses it from now on.
     /// - Parameter adopted: Root of the cluster that they join, if it has one: they have its users from then on.
     func observeRoot(of cluster: EtcdCluster, _ adopted: UserLogin?, _ observed: inout ObservedCluster) async {
@@ -96,11 +96,11 @@ extension LiveEyes {
 
 extension UserLogin {
     init(root password: String, of cluster: EtcdCluster) {
-        self.init(name: LiveHands.root, password: password, cluster: "\(cluster.storeKey) \(cluster.metadata.uid)")
+        self.init(name: LiveExecutor.root, password: password, cluster: "\(cluster.storeKey) \(cluster.metadata.uid)")
     }
 }
 
-extension LiveHands {
+extension LiveExecutor {
     /// etcd's name for the user, and for the role, that may do everything.
     static let root = "root"
 

@@ -22,7 +22,7 @@ final class ClientLooks: Sendable {
     }
 }
 
-extension LiveEyes {
+extension LiveObserver {
     /// Whether to look now who is connected to members.
     func wantsClients(of cluster: EtcdCluster) -> Bool {
         // In place, members keep their URLs.

@@ -53,7 +53,7 @@ final class Credentials: Sendable {
     func rememberUsers(of cluster: String, until end: Duration) { self.users.withLock { $0[cluster] = end } }
 }
 
-extension LiveEyes {
+extension LiveObserver {
     /// Looks at the cluster's authorities and certificate files, and finds what each member accepts.
     func observeCertificates(of cluster: EtcdCluster, _ places: Places, _ observed: inout ObservedCluster) async {
         let usesTLS = cluster.spec.tls != nil || observed.processes.contains { $0.security != nil }
@@ -110,7 +110,7 @@ extension LiveEyes {
     }
 }
 
-extension LiveHands {
+extension LiveExecutor {
     /// Carries out what concerns certificates alone.
     /// - Returns: Whether the action was such a one.
     func changeCertificates(_ action: Action, of cluster: EtcdCluster) async throws -> Bool {
