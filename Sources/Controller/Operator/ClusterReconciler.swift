@@ -67,7 +67,7 @@ public final class ClusterReconciler: Sendable {
             return nil
         }
         guard !cluster.metadata.isHeldByOthers else { return nil }
-        guard self.mayAct() else { return Draft.steadyInterval }
+        guard self.mayAct() else { return DecisionBuilder.steadyInterval }
         cluster = try await self.recordBaseDirectory(cluster)
         let stored = cluster
         let known = self.memories.withLock { $0[key] }.flatMap { $0.uid == stored.metadata.uid ? $0.memory : nil }
@@ -169,7 +169,7 @@ public final class ClusterReconciler: Sendable {
             self.remember(memory, of: cluster)
             return decision.requeueAfter
         }
-        guard self.mayAct() else { return Draft.steadyInterval }
+        guard self.mayAct() else { return DecisionBuilder.steadyInterval }
         cluster.status = decision.status
         // An action that is repeated because it came too early is logged once.
         let isAgain = memory.failures[action.retryID]?.isTooEarly(at: now) ?? false
@@ -254,7 +254,7 @@ public final class ClusterReconciler: Sendable {
         let isEarly = error.reason == ActionError.tooEarly
         guard isEarly || before?.message == error.message else {
             return await self.record(
-                EventDraft(.warning, "\(action.name)Failed", "\(action.description): \(error.message)"), on: cluster)
+                PendingEvent(.warning, "\(action.name)Failed", "\(action.description): \(error.message)"), on: cluster)
         }
         self.log.log(
             level: isEarly ? .debug : .warning, "\(action.description) failed: \(error.message)",
@@ -338,7 +338,7 @@ public final class ClusterReconciler: Sendable {
         return try await self.objects.update(cluster)
     }
 
-    private func record(_ draft: EventDraft, on cluster: EtcdCluster) async {
+    private func record(_ draft: PendingEvent, on cluster: EtcdCluster) async {
         var event = Event(
             regarding: "\(EtcdCluster.kind)/\(cluster.metadata.name)", type: draft.type, reason: draft.reason,
             message: draft.message, time: self.clock.now())
@@ -348,31 +348,31 @@ public final class ClusterReconciler: Sendable {
         await self.events.record(event, namespace: cluster.metadata.namespace, series: draft.series)
     }
 
-    private static func event(of action: Action) -> EventDraft? {
+    private static func event(of action: Action) -> PendingEvent? {
         switch action {
-        case .addLearner(let member, _, _): EventDraft(.normal, "MemberAdded", "\(member) joined as a learner.")
+        case .addLearner(let member, _, _): PendingEvent(.normal, "MemberAdded", "\(member) joined as a learner.")
         case .takeOver(let processes):
-            EventDraft(
+            PendingEvent(
                 .normal, "MembersTakenOver",
                 processes.sorted { $0.key < $1.key }.map { "\($0.value.name) is \($0.key) from now on" }
                     .joined(separator: ", ") + ". Processes and data stay where they are.")
-        case .moveLeader(let to, _, _): EventDraft(.normal, "LeaderMoved", "\(to) leads now.")
+        case .moveLeader(let to, _, _): PendingEvent(.normal, "LeaderMoved", "\(to) leads now.")
         case .enableDowngrade(let level, _):
-            EventDraft(.normal, "DowngradeEnabled", "The cluster goes back to etcd \(level), and then its members do.")
-        case .cancelDowngrade: EventDraft(.normal, "DowngradeCancelled", "The cluster does not go back to an earlier etcd.")
+            PendingEvent(.normal, "DowngradeEnabled", "The cluster goes back to etcd \(level), and then its members do.")
+        case .cancelDowngrade: PendingEvent(.normal, "DowngradeCancelled", "The cluster does not go back to an earlier etcd.")
         case .compact(let revision, _):
-            EventDraft(.normal, "CompactionSucceeded", "History before revision \(revision) is gone.")
-        case .defragment(let member, _): EventDraft(.normal, "DefragmentationSucceeded", "\(member) was defragmented.")
-        case .removeSnapshots(let old): EventDraft(.normal, "SnapshotsRemoved", "Removed: \(Action.names(of: old)).")
+            PendingEvent(.normal, "CompactionSucceeded", "History before revision \(revision) is gone.")
+        case .defragment(let member, _): PendingEvent(.normal, "DefragmentationSucceeded", "\(member) was defragmented.")
+        case .removeSnapshots(let old): PendingEvent(.normal, "SnapshotsRemoved", "Removed: \(Action.names(of: old)).")
         case .clearRemoved(let data):
-            EventDraft(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.words).")
+            PendingEvent(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.words).")
         case .changeAuthority(let id):
-            EventDraft(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
+            PendingEvent(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
         case .issueCertificates(let members, _):
-            EventDraft(.normal, "CertificatesIssued", "\(members.joined(separator: ", ")) got new certificates.")
+            PendingEvent(.normal, "CertificatesIssued", "\(members.joined(separator: ", ")) got new certificates.")
         case .enableAuthentication:
-            EventDraft(.normal, "AuthenticationEnabled", "Clients need a user from now on.")
-        case .changeRootPassword: EventDraft(.normal, "RootPasswordChanged", "root has the password that spec.auth names.")
+            PendingEvent(.normal, "AuthenticationEnabled", "Clients need a user from now on.")
+        case .changeRootPassword: PendingEvent(.normal, "RootPasswordChanged", "root has the password that spec.auth names.")
         default: nil
         }
     }

@@ -1,32 +1,32 @@
 /// Decides the next step for one cluster. Pure: the same input gives the same decision, in `quorate run`, in
 /// `quorate plan`, and in a simulation.
 public func decide(_ input: DecisionInput) -> Decision {
-    var draft = Draft(input)
-    draft.followFigures()
-    draft.followTroubles()
-    draft.measureArchive()
-    draft.completeGrownRestores()
-    draft.endOrders()
-    draft.superviseJobs()
-    draft.followProof()
-    draft.completeSnapshots()
-    draft.reportStoreOwnership()
-    draft.followRestartOrder()
-    if let turn = draft.firstTurn(of: availabilityRules) { return draft.decision(turn) }
-    var turn = draft.firstTurn(of: changeRules)
+    var builder = DecisionBuilder(input)
+    builder.followFigures()
+    builder.followTroubles()
+    builder.measureArchive()
+    builder.completeGrownRestores()
+    builder.endOrders()
+    builder.superviseJobs()
+    builder.followProof()
+    builder.completeSnapshots()
+    builder.reportStoreOwnership()
+    builder.followRestartOrder()
+    if let turn = builder.firstResult(of: availabilityRules) { return builder.decision(turn) }
+    var turn = builder.firstResult(of: changeRules)
     // A rule that only waits, as for a learner that hangs, does not hold up backups and maintenance.
     for rule in maintenanceRules where turn?.action == nil {
-        guard let next = rule(&draft) else { continue }
+        guard let next = rule(&builder) else { continue }
         if next.action != nil || next.requeueAfter < turn?.requeueAfter ?? .seconds(Int.max) { turn = next }
     }
-    if turn == nil { draft.forgetSettledFailures() }
-    return draft.decision(turn ?? .idle)
+    if turn == nil { builder.forgetSettledFailures() }
+    return builder.decision(turn ?? .idle)
 }
 
-private typealias Rule = @Sendable (inout Draft) -> Turn?
+private typealias Rule = @Sendable (inout DecisionBuilder) -> RuleResult?
 
-extension Draft {
-    fileprivate mutating func firstTurn(of rules: [Rule]) -> Turn? {
+extension DecisionBuilder {
+    fileprivate mutating func firstResult(of rules: [Rule]) -> RuleResult? {
         for rule in rules {
             if let turn = rule(&self) { return turn }
         }

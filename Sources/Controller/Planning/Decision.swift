@@ -39,7 +39,7 @@ public struct Decision: Sendable {
     public var why: String
     /// When to look again.
     public var requeueAfter: Duration
-    public var events: [EventDraft] = []
+    public var events: [PendingEvent] = []
     public var memory: ClusterMemory
     /// Objects to write before the action, with their new status.
     public var snapshots: [EtcdSnapshot] = []
@@ -55,8 +55,8 @@ public struct Decision: Sendable {
 /// Where an operation's details say how far its long action has come.
 public let progressDetail = "progress"
 
-/// An event about the cluster, without its time.
-public struct EventDraft: Sendable, Hashable {
+/// An event about the cluster that has no timestamp yet.
+public struct PendingEvent: Sendable, Hashable {
     public var type: Event.Kind
     public var reason: String
     public var message: String

@@ -118,7 +118,7 @@ package struct Restoration: Hashable {
     var failure: String?
 
     /// What the directories that it moves aside are labelled with.
-    var label: String { self.inheritedLabel ?? self.request ?? Draft.bootstrapLabel }
+    var label: String { self.inheritedLabel ?? self.request ?? DecisionBuilder.bootstrapLabel }
 
     struct Snapshot: Hashable {
         var uri: String

@@ -24,7 +24,7 @@ public enum Planner {
             input.requests.apply(decision)
             input.now = input.now + max(decision.requeueAfter, .milliseconds(10))
             guard let action = decision.action else {
-                let isOver = decision.status.operation == nil && decision.requeueAfter >= Draft.steadyInterval
+                let isOver = decision.status.operation == nil && decision.requeueAfter >= DecisionBuilder.steadyInterval
                 idle = isOver ? 20 : idle + 1
                 continue
             }

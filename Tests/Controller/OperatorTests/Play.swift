@@ -27,7 +27,7 @@ struct Play {
     var obstacle: String?
     var migration: MigrationResult?
     var actions: [Action] = []
-    var events: [EventDraft] = []
+    var events: [PendingEvent] = []
     /// The time zones that the machine knows.
     var zones: [String: ZoneRules] = [:]
     /// The kinds of jobs that run, without progress, until ``finishJob(_:)``. All others end within their turn.

@@ -452,14 +452,14 @@ struct SentArchiveTests {
         archive.completeUntil = input.now - .seconds(300)
         archive.spool = SpooledLog(clusterID: id, position: position, completeUntil: input.now)
         input.observed.archive = archive
-        var draft = Draft(input)
-        draft.measureArchive()
-        #expect(draft.status.backup.recoveryWindow?.latest == input.now - .seconds(300))
-        #expect(draft.restorableWindow?.latest == input.now)
+        var builder = DecisionBuilder(input)
+        builder.measureArchive()
+        #expect(builder.status.backup.recoveryWindow?.latest == input.now - .seconds(300))
+        #expect(builder.restorableWindow?.latest == input.now)
         input.observed.archive?.spool?.clusterID = "another"
-        draft = Draft(input)
-        draft.measureArchive()
-        #expect(draft.restorableWindow?.latest == input.now - .seconds(300))
+        builder = DecisionBuilder(input)
+        builder.measureArchive()
+        #expect(builder.restorableWindow?.latest == input.now - .seconds(300))
     }
 }
 

@@ -69,7 +69,7 @@ struct SightTests {
         var play = Self.settled(inPods: inPods)
         let member = try #require(play.model.nodes.first { $0.place.host == "a" }?.place.name)
         let (lost, back) = inPods ? ("PodNotReady", "PodReady") : ("HostNotReady", "HostReady")
-        func places(_ play: Play) -> [EventDraft] { play.events.filter { [lost, back].contains($0.reason) } }
+        func places(_ play: Play) -> [PendingEvent] { play.events.filter { [lost, back].contains($0.reason) } }
         play.model.cut("a")
         play.step()
         play.model.cut("a", isCut: false)

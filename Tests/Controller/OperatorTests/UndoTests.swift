@@ -98,12 +98,12 @@ struct UndoTests {
             play.model.removed.append(other)
         }
         play.cluster.status.lastRestore = nil
-        var draft = Draft(play.input)
+        var builder = DecisionBuilder(play.input)
         // What the spec's own restore moved aside is kept too, though it is not undone.
-        #expect(draft.lastMovedAside.map(\.label) == ["restore"])
+        #expect(builder.lastMovedAside.map(\.label) == ["restore"])
         play.model.removed.removeLast()
-        draft = Draft(play.input)
-        #expect(draft.lastMovedAside == aside)
+        builder = DecisionBuilder(play.input)
+        #expect(builder.lastMovedAside == aside)
     }
 
     // MARK: Cancelling
@@ -162,13 +162,13 @@ struct UndoTests {
         #expect(play.model.removed.count == 2)
         var input = play.input
         input.now = play.now + .seconds(8 * 86_400)
-        var draft = Draft(input)
-        #expect(draft.clearRemoved()?.action?.name == "ClearRemoved")
+        var builder = DecisionBuilder(input)
+        #expect(builder.clearRemoved()?.action?.name == "ClearRemoved")
         var plan = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
         plan.spec.source.from = "file://\(play.model.removed[0].path)/data"
         input.requests.restores = [plan]
-        draft = Draft(input)
-        #expect(draft.clearRemoved() == nil)
+        builder = DecisionBuilder(input)
+        #expect(builder.clearRemoved() == nil)
     }
 
     @Test("A condition says when what was moved aside takes much, and more than the members' data; it names the field")

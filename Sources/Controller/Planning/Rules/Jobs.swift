@@ -7,7 +7,7 @@ internal import Runtimes
 
 // Background jobs: when they are cancelled, and which actions may run beside them.
 
-extension Draft {
+extension DecisionBuilder {
     /// After this long without progress, `status.blocked` mentions a job.
     private static let slowJobThreshold: Duration = .seconds(30)
 
@@ -155,7 +155,7 @@ extension Draft {
 
     // MARK: Rules
 
-    mutating func awaitRestoredData() -> Turn? {
+    mutating func awaitRestoredData() -> RuleResult? {
         guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
         if self.cluster.metadata.deletionTimestamp != nil {
             self.block("Delete", "the data of a restored member is being written", until: "it is done", isTransient: true)
@@ -163,7 +163,7 @@ extension Draft {
         return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
     }
 
-    mutating func awaitDefragmentation() -> Turn? {
+    mutating func awaitDefragmentation() -> RuleResult? {
         self.memberHoldingUpQuorum.map {
             self.wait("\($0) is being defragmented, and serves nothing meanwhile.", for: Self.jobInterval)
         }

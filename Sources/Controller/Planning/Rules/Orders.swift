@@ -5,7 +5,7 @@ internal import Resources
 
 /// An order counts once, and has an end. What cannot be done now is refused: were it to wait for better times, it would be
 /// done when nobody expects it, and a restore would bring old data back over new.
-extension Draft {
+extension DecisionBuilder {
     /// The restores that are not over, as this turn leaves them.
     var openRestores: [EtcdRestore] {
         self.input.requests.restores.map { restore in

@@ -3,11 +3,11 @@ internal import Resources
 extension Conditions {
     /// Whether etcd's users are on, and the controller is none of those who may do what it has to do.
     func authenticationRequired() -> Condition {
-        if let refusal = self.draft.userRefusal {
+        if let refusal = self.builder.userRefusal {
             return self.make(
                 "AuthenticationRequired", .true, "ControllerRefused",
                 "etcd has users, and refuses the controller: \(refusal). Members that end are started again; members are not "
-                    + "changed and no snapshots are taken until \(self.draft.userRemedy).")
+                    + "changed and no snapshots are taken until \(self.builder.userRemedy).")
         }
         guard self.view.isQuorate else {
             return self.make("AuthenticationRequired", .unknown, "NoAnswer", "No leader could be asked.")
@@ -17,6 +17,6 @@ extension Conditions {
 
     /// What is said of a quorum that may well be there, and is not shown to the controller.
     func withheld(_ type: String) -> Condition? {
-        self.draft.withheld.map { self.make(type, .unknown, "Refused", "\($0.member) answers: \($0.refusal.words)") }
+        self.builder.withheld.map { self.make(type, .unknown, "Refused", "\($0.member) answers: \($0.refusal.words)") }
     }
 }

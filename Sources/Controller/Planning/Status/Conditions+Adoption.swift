@@ -4,14 +4,14 @@ extension Conditions {
     /// How far a running cluster was taken over; nil where none is to be, or was.
     func adopting() -> Condition? {
         let adoption = self.status.adoption
-        guard self.draft.cluster.adoptee != nil || adoption != nil else { return nil }
+        guard self.builder.cluster.adoptee != nil || adoption != nil else { return nil }
         let members = adoption?.members ?? []
         let gone = members.filter { $0.removedAt != nil }
         if adoption?.completedAt != nil {
             let names = gone.map { $0.name.isEmpty ? $0.id : $0.name }.joined(separator: ", ")
             return self.make("Adopting", .false, "Adopted", names.isEmpty ? "" : "\(names) were replaced.")
         }
-        if let blocked = self.status.blocked.first(where: { $0.action == Draft.takeOver }) {
+        if let blocked = self.status.blocked.first(where: { $0.action == DecisionBuilder.takeOver }) {
             let isUnderWay = self.status.activeAdoption != nil
             return self.make(
                 "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",

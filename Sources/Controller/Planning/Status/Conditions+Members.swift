@@ -16,7 +16,7 @@ extension Conditions {
         }
         let wanted = operation?.intent ?? lack ?? updated.message
         if self.status.phase == .paused {
-            let remedy = "Nothing is done until: quorate resume \(self.draft.name)"
+            let remedy = "Nothing is done until: quorate resume \(self.builder.name)"
             return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
         }
         if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }
@@ -28,7 +28,7 @@ extension Conditions {
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
         if let operation {
-            let ready = "\(self.status.readyReplicas) of \(self.draft.spec.replicas) members are ready."
+            let ready = "\(self.status.readyReplicas) of \(self.builder.spec.replicas) members are ready."
             return self.make(
                 "Progressing", .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
         }
@@ -41,7 +41,7 @@ extension Conditions {
     private static func concernsMembers(_ blocked: BlockedAction) -> Bool {
         let actions = [
             "Everything", "Bootstrap", "Provision", "Start", "Restart", "AddMember", "AddLearner", "Promote", "Replace",
-            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete", Draft.takeOver,
+            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete", DecisionBuilder.takeOver,
         ]
         return actions.contains { blocked.action == $0 || blocked.action.hasPrefix("\($0) ") }
     }
@@ -57,7 +57,7 @@ extension Conditions {
 
     /// How many members are ready where that is not as the spec says, and what is the matter with the others.
     private var lack: String? {
-        let (ready, wanted) = (self.status.readyReplicas, self.draft.spec.replicas)
+        let (ready, wanted) = (self.status.readyReplicas, self.builder.spec.replicas)
         guard ready != wanted || self.status.members.count != wanted else { return nil }
         var groups: [(words: String, names: [String])] = []
         for member in self.status.members where member.state != .ready {
@@ -78,16 +78,16 @@ extension Conditions {
     /// Why a member is not ready.
     private func words(for member: MemberStatus) -> String {
         guard let view = self.view[member.name] else { return "not known" }
-        if let process = view.process, self.draft.awaitsPod(process) {
+        if let process = view.process, self.builder.awaitsPod(process) {
             return process.lastWords.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
         }
-        if view.isUnseen { return self.draft.unseen(member.host) }
+        if view.isUnseen { return self.builder.unseen(member.host) }
         if view.isAdopted {
             return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and silent"
         }
         if member.state == .removing { return "leaving" }
         if view.process == nil { return "without a directory" }
-        if view.isLost { return Draft.lostData }
+        if view.isLost { return DecisionBuilder.lostData }
         if !view.isRunning { return "not running" }
         if let refusal = view.refusal { return refusal.words }
         if view.response == nil { return "running, without an answer" }
@@ -98,11 +98,11 @@ extension Conditions {
     private static let notUpdated = "NotAllMembersUpdated"
 
     func allMembersUpdated() -> Condition {
-        let outdated = self.draft.outdated
-        if outdated.isEmpty, let refusal = self.draft.quotaRefusal {
+        let outdated = self.builder.outdated
+        if outdated.isEmpty, let refusal = self.builder.quotaRefusal {
             return self.make("AllMembersUpdated", .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
         }
-        if outdated.isEmpty, let refusal = self.draft.sizeRefusal {
+        if outdated.isEmpty, let refusal = self.builder.sizeRefusal {
             return self.make("AllMembersUpdated", .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
         }
         // Of members that do not run, or that no leader lists, nothing is known.
@@ -115,12 +115,12 @@ extension Conditions {
                 "AllMembersUpdated", .true, "AllMembersUpdated",
                 "Every member that runs has the engine of the spec, with its options.")
         }
-        let others = outdated.filter { self.draft.runsOtherEngine($0) }
-        if !others.isEmpty, let refusal = self.draft.versionRefusal {
-            let reason = self.draft.goesBack ? "DowngradeRefused" : "UpgradeRefused"
+        let others = outdated.filter { self.builder.runsOtherEngine($0) }
+        if !others.isEmpty, let refusal = self.builder.versionRefusal {
+            let reason = self.builder.goesBack ? "DowngradeRefused" : "UpgradeRefused"
             return self.make("AllMembersUpdated", .false, reason, refusal)
         }
-        let what = others.isEmpty ? "with older options" : "another engine than \(self.draft.engineWords), or older options"
+        let what = others.isEmpty ? "with older options" : "another engine than \(self.builder.engineWords), or older options"
         let names = outdated.map(\.name).joined(separator: ", ")
         return self.make(
             "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
@@ -132,10 +132,10 @@ extension Conditions {
             let names = members.map(\.name).joined(separator: ", ")
             return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
         }
-        let asFound = self.view.listed.filter { self.draft.differsFromSpecEngine($0) }
+        let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still of the adopted cluster.")
-            ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.draft.name)")
-            ?? condition(self.draft.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
+            ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.builder.name)")
+            ?? condition(self.builder.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
     }
 }
 
@@ -144,11 +144,11 @@ extension Conditions {
 extension Conditions {
     /// There only while a member's data is gone.
     func dataLost() -> [Condition] {
-        self.draft.loss.map { [self.make(Draft.dataLost, .true, $0.reason, $0.message)] } ?? []
+        self.builder.loss.map { [self.make(DecisionBuilder.dataLost, .true, $0.reason, $0.message)] } ?? []
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     fileprivate static let dataLost = "DataLost"
     static let lostData = "its data directory is lost"
 

@@ -10,7 +10,7 @@ extension Conditions {
                 "BackupVerified", .false, "SnapshotDamaged",
                 "\(damage.snapshot): \(damage.message). Nothing is removed until a newer snapshot has proven to be good.")
         }
-        if let gap = self.draft.archiveDamage {
+        if let gap = self.builder.archiveDamage {
             return self.make("BackupVerified", .false, "ArchiveDamaged", "A restore would end early: \(gap.message).")
         }
         guard let last = known.proofs.last else {
@@ -21,8 +21,8 @@ extension Conditions {
         }
         let damaged = known.proofs.filter { $0.result == .damaged }.map(\.snapshot).sorted()
         var rest = damaged.isEmpty ? "" : " Older ones are damaged: \(damaged.joined(separator: ", "))."
-        if self.draft.catalog.timelines.contains(where: { $0.gaps.contains { $0.cause == .damagedArchive } }) {
-            rest += " Older parts of the WAL archive are damaged: see quorate backups \(self.draft.name)."
+        if self.builder.catalog.timelines.contains(where: { $0.gaps.contains { $0.cause == .damagedArchive } }) {
+            rest += " Older parts of the WAL archive are damaged: see quorate backups \(self.builder.name)."
         }
         return self.make(
             "BackupVerified", .true, "Snapshot\(last.result.rawValue)",

@@ -5,11 +5,11 @@ internal import Runtimes
 extension Conditions {
     /// There only while members run a release of etcd that may lose entries. The cluster is well all the same, so it is True.
     func updateAdvised() -> Condition? {
-        Draft.entryLoss(self.status.members).map { self.make(Draft.updateAdvised, .true, "EtcdMayLoseEntries", $0) }
+        DecisionBuilder.entryLoss(self.status.members).map { self.make(DecisionBuilder.updateAdvised, .true, "EtcdMayLoseEntries", $0) }
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     fileprivate static let updateAdvised = "UpdateAdvised"
 
     /// Warns once of a release that may lose entries; the condition stays.

@@ -12,7 +12,7 @@ extension Conditions {
                 self.make(
                     "RestartAdvised", .true, "ProgramReplaced",
                     "\(old.joined(separator: ", ")) still \(run) the program from before it was replaced. To restart members "
-                        + "with the new one, one at a time: quorate restart \(self.draft.name)"
+                        + "with the new one, one at a time: quorate restart \(self.builder.name)"
                 ))
         }
         if let restart = self.status.restart, !restart.waiting.isEmpty {

@@ -8,15 +8,15 @@ internal import Runtimes
 extension Conditions {
     /// There only while a storage class is such that people regret it. The cluster is well all the same, so it is True.
     func storageAdvised() -> Condition? {
-        guard self.draft.knowsStorageClasses else {
+        guard self.builder.knowsStorageClasses else {
             // A class treats volumes alike for as long as it is there.
-            return self.draft.isInPods ? self.draft.knownStorageAdvice : nil
+            return self.builder.isInPods ? self.builder.knownStorageAdvice : nil
         }
-        return self.draft.storageAdvice.map { self.make(Draft.storageAdvised, .true, $0.reason, $0.message) }
+        return self.builder.storageAdvice.map { self.make(DecisionBuilder.storageAdvised, .true, $0.reason, $0.message) }
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     fileprivate static let storageAdvised = "StorageAdvised"
 
     fileprivate var knowsStorageClasses: Bool { self.input.observed.volumes?.classes != nil }

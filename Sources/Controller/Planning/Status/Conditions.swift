@@ -7,7 +7,7 @@ internal import Resources
 /// The conditions of a cluster. What cannot be observed is Unknown. An old value is kept only where quorum is out of sight for
 /// so short a time that it says nothing; see ``Draft/isLossPassing``.
 struct Conditions {
-    let draft: Draft
+    let builder: DecisionBuilder
     let status: EtcdClusterStatus
     /// Why the turn does what it does.
     let why: String
@@ -33,37 +33,37 @@ struct Conditions {
             + self.restarts() + self.troubles()
     }
 
-    var view: ClusterView { self.draft.view }
-    var isBlind: Bool { self.draft.input.observed.runtimeFailure != nil }
+    var view: ClusterView { self.builder.view }
+    var isBlind: Bool { self.builder.input.observed.runtimeFailure != nil }
 
     func make(_ type: String, _ value: Condition.Status, _ reason: String, _ message: String) -> Condition {
-        let before = self.draft.cluster.status.conditions.first { $0.type == type }
+        let before = self.builder.cluster.status.conditions.first { $0.type == type }
         let since = before?.status == value ? before?.lastTransitionTime : nil
         return Condition(
             type: type, status: value, reason: reason, message: message,
-            observedGeneration: self.draft.cluster.metadata.generation, lastTransitionTime: since ?? self.draft.now)
+            observedGeneration: self.builder.cluster.metadata.generation, lastTransitionTime: since ?? self.builder.now)
     }
 
     private func available() -> Condition {
         if self.isBlind { return self.make("Available", .unknown, "RuntimeUnreadable", self.why) }
         if self.view.isServing {
-            let alarms = self.draft.input.observed.alarms ?? []
+            let alarms = self.builder.input.observed.alarms ?? []
             if alarms.contains(where: { $0.alarm == .corrupt }) {
                 return self.make("Available", .false, "Corrupt", "Writes are refused, since the data of members differs.")
             }
             if alarms.contains(where: { $0.alarm == .noSpace }) {
                 return self.make("Available", .false, "NoSpace", "A database is full: writes are refused.")
             }
-            if self.draft.awaitsAuthentication {
+            if self.builder.awaitsAuthentication {
                 return self.make(
                     "Available", .false, "AuthenticationPending", "spec.auth is given, and authentication is not enabled yet.")
             }
             return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
-        if let notice = self.draft.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
+        if let notice = self.builder.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
         if let withheld = self.withheld("Available") { return withheld }
         if let kept = self.kept("Available") { return kept }
-        if self.draft.memberHoldingUpQuorum != nil { return self.make("Available", .false, "Defragmenting", self.why) }
+        if self.builder.memberHoldingUpQuorum != nil { return self.make("Available", .false, "Defragmenting", self.why) }
         if let failure = self.failure { return self.make("Available", .false, failure.reason, failure.message) }
         if self.status.phase == .quorumLost { return self.make("Available", .false, "QuorumLost", self.why) }
         let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
@@ -72,15 +72,15 @@ struct Conditions {
 
     /// What was said of the quorum, while a silence is too short to say anything else.
     private func kept(_ type: String) -> Condition? {
-        guard self.draft.isLossPassing else { return nil }
-        return self.draft.cluster.status.conditions.first { $0.type == type && $0.status == .true }
+        guard self.builder.isLossPassing else { return nil }
+        return self.builder.cluster.status.conditions.first { $0.type == type && $0.status == .true }
     }
 
     /// The failure that stands in the way now, if any. One that occurred once or twice is an event and a blocked action, but no
     /// condition yet.
     private var failure: ClusterMemory.Failure? {
-        self.draft.memory.sortedFailures.last { failure in
-            failure.reason == "EngineMissing" || failure.count >= 3 && !failure.isTooEarly(at: self.draft.now)
+        self.builder.memory.sortedFailures.last { failure in
+            failure.reason == "EngineMissing" || failure.count >= 3 && !failure.isTooEarly(at: self.builder.now)
         }
     }
 
@@ -96,17 +96,17 @@ struct Conditions {
             return self.make("Degraded", .true, "UnhealthyMembers", names.joined(separator: "; "))
         }
         if let failure = self.failure { return self.make("Degraded", .true, failure.reason, failure.message) }
-        if self.status.readyReplicas < self.draft.spec.replicas {
+        if self.status.readyReplicas < self.builder.spec.replicas {
             return self.make(
                 "Degraded", .true, "TooFewMembers",
-                "\(self.status.readyReplicas) of \(self.draft.spec.replicas) members are ready.")
+                "\(self.status.readyReplicas) of \(self.builder.spec.replicas) members are ready.")
         }
         return self.make("Degraded", .false, "Healthy", "Every member is healthy.")
     }
 
     /// Why a member that ended is not started: that says more than how it ended.
     private func startProblem(of name: String) -> String? {
-        guard !self.draft.exitedMembers.contains(name) else { return nil }
+        guard !self.builder.exitedMembers.contains(name) else { return nil }
         return self.status.blocked.first { $0.action == "Start \(name)" }?.reason
     }
 
@@ -118,7 +118,7 @@ struct Conditions {
         }
         if let withheld = self.withheld("Quorate") { return withheld }
         if let kept = self.kept("Quorate") { return kept }
-        if self.draft.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
+        if self.builder.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
             return self.make("Quorate", .false, "Creating", "The cluster is being made.")
         }
@@ -126,30 +126,30 @@ struct Conditions {
     }
 
     private func backupReady() -> Condition {
-        if let problem = self.draft.ownershipProblem {
+        if let problem = self.builder.ownershipProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
-        if let problem = self.draft.ephemeralStore, self.draft.spec.backup != nil || self.status.backup.lastSnapshot != nil {
+        if let problem = self.builder.ephemeralStore, self.builder.spec.backup != nil || self.status.backup.lastSnapshot != nil {
             let remedy = "Use a bucket, or a directory below ./backups with the operator's claim."
             return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
         }
-        if let problem = self.draft.storeProblem { return self.make("BackupReady", .unknown, problem.reason, problem.message) }
+        if let problem = self.builder.storeProblem { return self.make("BackupReady", .unknown, problem.reason, problem.message) }
         if let failure = self.status.backup.lastFailure {
             return self.make("BackupReady", .false, "SnapshotFailed", failure)
         }
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
-        let trials = self.draft.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
+        let trials = self.builder.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
         if let trial = trials.last ?? self.stalledSnapshot {
             return self.make("BackupReady", .false, trial.reason, trial.message)
         }
-        if let damaged = self.draft.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
+        if let damaged = self.builder.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
             return self.make("BackupReady", .false, "DamagedSnapshot", "\(name): \(damaged[name] ?? "")")
         }
-        if let problem = self.draft.archiveProblem { return self.make("BackupReady", .false, problem.reason, problem.message) }
-        if let last = self.status.backup.lastSnapshot, self.draft.input.observed.snapshots?.snapshots.isEmpty == true {
+        if let problem = self.builder.archiveProblem { return self.make("BackupReady", .false, problem.reason, problem.message) }
+        if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {
             return self.make("BackupReady", .false, "NoSnapshot", "There is none any more: the last one was \(last.uri)")
         }
-        if self.draft.lacksBase, self.status.backup.lastSnapshot != nil {
+        if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
             return self.make(
                 "BackupReady", .false, "NoSnapshot",
                 "Every snapshot is from before the cluster was restored: none has what was written since.")
@@ -162,12 +162,12 @@ struct Conditions {
                 "BackupReady", .false, "SnapshotOverdue",
                 "The snapshot scheduled for \(due) was not taken. The last one holds revision \(last.revision).")
         }
-        let end = self.draft.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
+        let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         return self.make("BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(end)")
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {
-        let stalled = self.draft.memory.failures.filter {
+        let stalled = self.builder.memory.failures.filter {
             $0.key.kind == .takeSnapshot && $0.value.reason == ActionError.stalled
         }
         return stalled.values.max { $0.last < $1.last }
@@ -175,17 +175,17 @@ struct Conditions {
 
     /// When a snapshot was due that is not even begun.
     private var overdueSnapshot: Timestamp? {
-        guard let spec = self.draft.spec.backup, spec.schedule != nil, !spec.suspend,
-            let due = self.status.backup.nextScheduledTime, self.draft.now - due > .seconds(300)
+        guard let spec = self.builder.spec.backup, spec.schedule != nil, !spec.suspend,
+            let due = self.status.backup.nextScheduledTime, self.builder.now - due > .seconds(300)
         else { return nil }
         return due
     }
 
     private func certificateExpiry() -> Condition {
-        guard self.draft.spec.tls != nil else {
+        guard self.builder.spec.tls != nil else {
             return self.make("CertificateExpiry", .false, "NoCertificates", "The cluster speaks clear text.")
         }
-        if let problem = self.draft.certificateProblem {
+        if let problem = self.builder.certificateProblem {
             return self.make("CertificateExpiry", .true, problem.reason, problem.message)
         }
         guard let end = self.status.tls?.certificateExpiry else {
@@ -195,7 +195,7 @@ struct Conditions {
     }
 
     private func schedulesReady() -> Condition {
-        let unknown = self.draft.unknownZones
+        let unknown = self.builder.unknownZones
         guard !unknown.isEmpty else { return self.make("SchedulesReady", .true, "SchedulesReady", "") }
         return self.make(
             "SchedulesReady", .false, "UnknownTimeZone",
@@ -203,7 +203,7 @@ struct Conditions {
     }
 
     private func alarmsActive() -> Condition {
-        guard let alarms = self.draft.input.observed.alarms else {
+        guard let alarms = self.builder.input.observed.alarms else {
             return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members could not be asked for their alarms.")
         }
         let words = alarms.map { alarm in
@@ -219,10 +219,10 @@ struct Conditions {
 
     private func clusterIDMismatch() -> Condition {
         guard let expected = self.status.clusterID else { return self.make("ClusterIDMismatch", .unknown, "NoClusterID", "") }
-        guard self.draft.input.observed.probes.contains(where: { $0.status != nil }) else {
+        guard self.builder.input.observed.probes.contains(where: { $0.status != nil }) else {
             return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster id.")
         }
-        let others = self.draft.input.observed.probes.filter { probe in
+        let others = self.builder.input.observed.probes.filter { probe in
             guard let id = probe.status?.header.clusterID, id != 0 else { return false }
             return String(id, radix: 16) != expected
         }
@@ -240,10 +240,10 @@ struct Conditions {
             return self.make("Recovering", .true, operation.step, operation.intent)
         }
         if self.status.phase == .quorumLost {
-            let mode = self.draft.spec.recovery.quorumLossMode
+            let mode = self.builder.spec.recovery.quorumLossMode
             let message =
                 mode == .approve
-                ? "quorate restore \(self.draft.name) shows what can be restored, and the command that approves it."
+                ? "quorate restore \(self.builder.name) shows what can be restored, and the command that approves it."
                 : "recovery.quorumLoss.mode is \(mode.rawValue)."
             return self.make("Recovering", .false, mode == .approve ? "AwaitingApproval" : mode.rawValue, message)
         }
@@ -251,14 +251,14 @@ struct Conditions {
     }
 
     private func paused() -> Condition {
-        self.draft.spec.paused
-            ? self.make("Paused", .true, "SpecPaused", "quorate resume \(self.draft.name) goes on.")
+        self.builder.spec.paused
+            ? self.make("Paused", .true, "SpecPaused", "quorate resume \(self.builder.name) goes on.")
             : self.make("Paused", .false, "NotPaused", "")
     }
 
     /// Whether the cluster is as its file has it; nil for one that no file has.
     private func synced() -> Condition? {
-        let cluster = self.draft.cluster
+        let cluster = self.builder.cluster
         if let refusal = cluster.metadata.annotations[SpecRefusal.annotation] {
             return self.make("Synced", .false, "SpecRefused", refusal)
         }

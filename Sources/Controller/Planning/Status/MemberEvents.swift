@@ -2,7 +2,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Tells of processes that ended without the controller's wish, and of members that run again.
     mutating func reportProcesses() {
         self.memory.vanished.formIntersection(self.view.members.map(\.name))

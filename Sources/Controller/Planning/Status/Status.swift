@@ -6,9 +6,9 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// The whole decision: the turn, and a status that describes what was seen and what is about to be done.
-    mutating func decision(_ turn: Turn) -> Decision {
+    mutating func decision(_ turn: RuleResult) -> Decision {
         self.reportArchive()
         self.reportSnapshots()
         self.blockFailures()
@@ -52,7 +52,7 @@ extension Draft {
 
         status.blocked = self.blocked
         status.phase = self.phase(status)
-        status.conditions = Conditions(draft: self, status: status, why: turn.why).all()
+        status.conditions = Conditions(builder: self, status: status, why: turn.why).all()
         status.observedGeneration = self.cluster.metadata.generation
         return Decision(
             status: status, action: turn.action, why: turn.why,
@@ -165,7 +165,7 @@ extension Draft {
 
 // MARK: Backups
 
-extension Draft {
+extension DecisionBuilder {
     /// Tells how old the oldest snapshot is, and when one was last verified. While their store cannot be read, what was told
     /// before still holds.
     private mutating func reportSnapshots() {

@@ -9,23 +9,23 @@ package import Resources
 package enum BackupAccount {
     /// - Parameter input: What `decide` would be given now.
     package static func report(_ input: DecisionInput) -> BackupReport {
-        var draft = Draft(input)
-        draft.measureArchive()
+        var builder = DecisionBuilder(input)
+        builder.measureArchive()
         var report = BackupReport(time: input.now)
         guard let listing = input.observed.snapshots else {
-            report.notes = [draft.unreadableStore]
+            report.notes = [builder.unreadableStore]
             return report
         }
         report.others = listing.others.map(BackupRow.init)
         report.damaged = listing.damaged.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
-        let catalog = BackupCatalog(input.observed, draft.status, includesSpool: true)
-        self.addDamage(catalog, draft, to: &report)
-        self.addSnapshots(catalog, draft, to: &report)
-        self.addProofs(draft, to: &report)
-        self.addTimes(catalog, draft, to: &report)
-        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(draft.name) }
-        self.addNotes(draft, to: &report)
-        guard draft.cluster.metadata.namespace == ObjectMeta(name: "").namespace else {
+        let catalog = BackupCatalog(input.observed, builder.status, includesSpool: true)
+        self.addDamage(catalog, builder, to: &report)
+        self.addSnapshots(catalog, builder, to: &report)
+        self.addProofs(builder, to: &report)
+        self.addTimes(catalog, builder, to: &report)
+        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder.name) }
+        self.addNotes(builder, to: &report)
+        guard builder.cluster.metadata.namespace == ObjectMeta(name: "").namespace else {
             // The command knows the default namespace alone.
             report.newestCommand = nil
             for place in report.stretches.indices { report.stretches[place].command = "" }
@@ -43,35 +43,35 @@ package enum BackupAccount {
     }
 
     /// Adds what verification found damaged, and the damage in the WAL archive of the backup store.
-    private static func addDamage(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+    private static func addDamage(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
         for snapshot in catalog.timelines.flatMap(\.damagedSnapshots) {
-            let reason = draft.status.backup.verification?[snapshot.name]?.message ?? ""
+            let reason = builder.status.backup.verification?[snapshot.name]?.message ?? ""
             report.damaged.append(DamagedSnapshot(name: snapshot.name, reason: reason))
         }
-        let gaps = self.stored(draft).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
+        let gaps = self.stored(builder).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
         report.damaged += gaps.map { DamagedSnapshot(name: "archive", reason: $0.message) }
     }
 
     /// The catalog without the copies that only the controller's host has.
-    private static func stored(_ draft: Draft) -> BackupCatalog {
-        var observed = draft.input.observed
-        if draft.spec.backup?.store.isInBucket == true {
+    private static func stored(_ builder: DecisionBuilder) -> BackupCatalog {
+        var observed = builder.input.observed
+        if builder.spec.backup?.store.isInBucket == true {
             observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
         }
-        return BackupCatalog(observed, draft.status)
+        return BackupCatalog(observed, builder.status)
     }
 
     // MARK: What goes when
 
-    private static func addSnapshots(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+    private static func addSnapshots(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
         let snapshots = catalog.usableSnapshots
-        guard let spec = draft.spec.backup else {
+        guard let spec = builder.spec.backup else {
             report.snapshots = snapshots.map(BackupRow.init)
             return
         }
         let retention = spec.retention
-        let verdicts = self.stored(draft).verdicts(of: retention)
-        let runs = draft.snapshotRuns
+        let verdicts = self.stored(builder).verdicts(of: retention)
+        let runs = builder.snapshotRuns
         report.nextRun = runs?.next
         var ends = [Timestamp?](repeating: nil, count: verdicts.count)
         if let runs {
@@ -79,10 +79,10 @@ package enum BackupAccount {
             ends = forecast.ends(of: verdicts)
         }
         // One that is taken by hand counts as any other.
-        let next = self.next(after: verdicts.map(\.snapshot), of: draft.status.clusterID, at: runs?.next ?? draft.now)
-        var later = draft.input
+        let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.clusterID, at: runs?.next ?? builder.now)
+        var later = builder.input
         later.observed.snapshots?.snapshots.append(next)
-        let kept = Set(self.stored(Draft(later)).verdicts(of: retention).filter(\.isKept).map(\.snapshot.uri))
+        let kept = Set(self.stored(DecisionBuilder(later)).verdicts(of: retention).filter(\.isKept).map(\.snapshot.uri))
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
             row.keptBy = verdict.reasons.map(\.field)
@@ -95,8 +95,8 @@ package enum BackupAccount {
     }
 
     /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.
-    private static func addProofs(_ draft: Draft, to report: inout BackupReport) {
-        guard let known = draft.status.backup.verification else { return }
+    private static func addProofs(_ builder: DecisionBuilder, to report: inout BackupReport) {
+        guard let known = builder.status.backup.verification else { return }
         for place in report.snapshots.indices {
             guard let proof = known[report.snapshots[place].name], proof.result.isGood else { continue }
             report.snapshots[place].verifiedAt = proof.time
@@ -124,7 +124,7 @@ package enum BackupAccount {
 
     // MARK: What can be restored
 
-    private static func addTimes(_ catalog: BackupCatalog, _ draft: Draft, to report: inout BackupReport) {
+    private static func addTimes(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
         let windows = catalog.timelines.flatMap(\.windows)
         for window in windows {
             // People type whole seconds.
@@ -132,7 +132,7 @@ package enum BackupAccount {
             let latest = Timestamp(seconds: window.upperBound.seconds)
             guard earliest <= latest else { continue }
             report.stretches.append(
-                RestorableStretch(earliest: earliest, latest: latest, command: self.command(draft.name, to: latest)))
+                RestorableStretch(earliest: earliest, latest: latest, command: self.command(builder.name, to: latest)))
         }
         report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
         let single = catalog.usableSnapshots.map(\.labels.takenAt).filter { time in
@@ -150,23 +150,23 @@ package enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        guard draft.spec.backup?.store.isInBucket == true else { return }
-        var ends = self.stored(draft).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
+        guard builder.spec.backup?.store.isInBucket == true else { return }
+        var ends = self.stored(builder).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
         // While the bucket cannot be listed, what the status said of it last still holds.
-        ends += draft.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
+        ends += builder.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
         guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
         report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
-        report.unsent = draft.unsentLog
+        report.unsent = builder.unsentLog
     }
 
     // MARK: What else is to be known
 
-    private static func addNotes(_ draft: Draft, to report: inout BackupReport) {
-        guard let backup = draft.spec.backup else {
+    private static func addNotes(_ builder: DecisionBuilder, to report: inout BackupReport) {
+        guard let backup = builder.spec.backup else {
             report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
             return
         }
-        if draft.spec.paused {
+        if builder.spec.paused {
             report.notes.append("the cluster is paused: no snapshots are taken, and none are removed")
         } else if backup.suspend {
             report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
@@ -176,13 +176,13 @@ package enum BackupAccount {
         if backup.archive == nil {
             report.notes.append(
                 "spec.backup.archive is missing: what is written after a snapshot can be restored only once the next is taken")
-        } else if let problem = draft.archiveProblem {
+        } else if let problem = builder.archiveProblem {
             report.notes.append(problem.message)
         }
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// What of the log has not arrived in the bucket yet.
     fileprivate var unsentLog: UnsentLog? {
         guard let archive = self.input.observed.archive, let spool = archive.spool else { return nil }

@@ -4,7 +4,7 @@ internal import Platform
 internal import Resources
 
 /// Snapshots are put to the proof by a schedule: most often the newest, and each older one in its turn.
-extension Draft {
+extension DecisionBuilder {
     /// Of so many proofs by the schedule one is of an older snapshot, where the newest is always a new one.
     private static let olderEach: Int64 = 4
     /// More proofs are not kept in the status.
@@ -75,7 +75,7 @@ extension Draft {
     // MARK: What is proven next
 
     /// Starts the verification that is due.
-    mutating func proveSnapshots() -> Turn? {
+    mutating func proveSnapshots() -> RuleResult? {
         guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
             !self.input.isPlan,
             // A snapshot that retention is removing is still listed, and must not be chosen.

@@ -5,18 +5,18 @@ internal import EtcdWire
 internal import Platform
 internal import Resources
 
-extension Draft {
+extension DecisionBuilder {
     /// Takes the first snapshot of a cluster that has none to restore from.
-    mutating func takeFirstSnapshot() -> Turn? {
+    mutating func takeFirstSnapshot() -> RuleResult? {
         self.lacksBase ? self.takeWantedSnapshots() : nil
     }
 
-    mutating func takeSnapshots() -> Turn? {
+    mutating func takeSnapshots() -> RuleResult? {
         self.lacksBase ? nil : self.takeWantedSnapshots()
     }
 
     /// Takes the snapshots that were asked for, and asks for those that are due.
-    private mutating func takeWantedSnapshots() -> Turn? {
+    private mutating func takeWantedSnapshots() -> RuleResult? {
         if let running = self.jobs[.snapshot]?.action {
             for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
                 self.block(
@@ -71,7 +71,7 @@ extension Draft {
         }
     }
 
-    private mutating func takeSnapshot(_ pending: EtcdSnapshot) -> Turn? {
+    private mutating func takeSnapshot(_ pending: EtcdSnapshot) -> RuleResult? {
         var pending = pending
         guard let source = self.snapshotSource(), let endpoint = source.endpoint else {
             self.block(
@@ -141,7 +141,7 @@ extension Draft {
     }
 
     /// Creates the object of a snapshot that is due. The next turn takes it.
-    private mutating func requestDueSnapshot(_ schedule: String?, _ rules: ZoneRules) -> Turn? {
+    private mutating func requestDueSnapshot(_ schedule: String?, _ rules: ZoneRules) -> RuleResult? {
         guard let due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
         guard self.view.isQuorate else { return nil }
         self.status.backup.missedRuns += due.missed
@@ -213,7 +213,7 @@ extension Draft {
     }
 
     /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
-    mutating func removeSnapshots() -> Turn? {
+    mutating func removeSnapshots() -> RuleResult? {
         guard let backup = self.spec.backup, self.input.observed.snapshots != nil,
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil

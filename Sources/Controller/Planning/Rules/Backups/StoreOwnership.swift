@@ -6,7 +6,7 @@ internal import Runtimes
 
 // What a cluster does about a backup store that belongs to another cluster of its name, or to another controller.
 
-extension Draft {
+extension DecisionBuilder {
     /// The reason and message of a condition.
     typealias StoreNotice = (reason: String, message: String)
 
@@ -15,7 +15,7 @@ extension Draft {
 
     /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
     /// same name. Clients would take the empty cluster for their data.
-    mutating func waitForBackupStore() -> Turn? {
+    mutating func waitForBackupStore() -> RuleResult? {
         guard let wait = self.emptyStartObstacle else { return nil }
         self.block("Bootstrap", wait.why, until: wait.until)
         return self.wait("\(self.name) does not start empty: \(wait.why).", for: Self.steadyInterval)

@@ -15,7 +15,7 @@ extension AdoptionStatus {
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// See ``AdoptionStatus/clientsLeftWords``.
     var clientsLeft: String? { self.status.adoption?.clientsLeftWords }
 

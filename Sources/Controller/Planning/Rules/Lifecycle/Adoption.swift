@@ -55,14 +55,14 @@ extension ClusterView {
 
 // MARK: Looking, and beginning
 
-extension Draft {
+extension DecisionBuilder {
     /// The name of what waits, in `status.blocked`.
     static let takeOver = "Take over"
 
     var isAdopting: Bool { self.status.activeAdoption != nil }
 
     /// Looks at the cluster that the spec names, and begins to take it over once that is approved.
-    mutating func adopt() -> Turn? {
+    mutating func adopt() -> RuleResult? {
         guard !self.isAdopting else {
             self.followMemberList()
             self.followClients()
@@ -100,14 +100,14 @@ extension Draft {
         return self.beginAdoption(of: wanted, seen, membership)
     }
 
-    private mutating func withholdAdoption(_ reason: String, until: String) -> Turn {
+    private mutating func withholdAdoption(_ reason: String, until: String) -> RuleResult {
         self.block(Self.takeOver, reason, until: until)
         return self.wait("The running cluster is not taken over: \(reason).", for: .seconds(1))
     }
 
     private mutating func beginAdoption(
         of wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership
-    ) -> Turn {
+    ) -> RuleResult {
         var adoption = AdoptionStatus(source: wanted)
         adoption.members = seen.members.map { FormerMember($0.entry) }
         adoption.listed = membership.members.map { String($0.id, radix: 16) }
@@ -187,9 +187,9 @@ extension FormerMember {
 
 // MARK: Member by member
 
-extension Draft {
+extension DecisionBuilder {
     /// Adds one of ours, or removes an old one: whatever keeps the most members that may fail.
-    mutating func replaceAdopted() -> Turn? {
+    mutating func replaceAdopted() -> RuleResult? {
         guard let wanted = self.spec.bootstrap?.adopt else { return self.withdraw() }
         let adopted = self.view.adopted
         guard !adopted.isEmpty else { return self.completeAdoption() }
@@ -235,7 +235,7 @@ extension Draft {
         return own == 0 || count <= replicas || count > replicas + 1 && !count.isMultiple(of: 2)
     }
 
-    private mutating func removeAdopted(_ member: MemberView) -> Turn? {
+    private mutating func removeAdopted(_ member: MemberView) -> RuleResult? {
         let isLast = self.view.adopted.count == 1
         if isLast { self.warnOfClientsLeft(at: member.name) }
         self.begin(
@@ -263,7 +263,7 @@ extension Draft {
     /// wants that any more.
     var replacesAdopted: Bool { self.spec.bootstrap?.adopt.map { !$0.inPlace } ?? false }
 
-    private mutating func completeAdoption() -> Turn? {
+    private mutating func completeAdoption() -> RuleResult? {
         let now = self.now
         self.status.adoption?.completedAt = now
         self.event(
@@ -289,7 +289,7 @@ extension Draft {
     // MARK: Taking it back
 
     /// Takes members of ours out of the cluster again, before any old one left it.
-    private mutating func withdraw() -> Turn? {
+    private mutating func withdraw() -> RuleResult? {
         let own = self.view.listed.filter { !$0.isAdopted && !self.wasTakenOver($0) }
         // Beside one that is down no healthy one can leave.
         let ranked = own.filter { !$0.isHealthy } + own.filter(\.isHealthy)
@@ -310,7 +310,7 @@ extension Draft {
     }
 
     /// Makes no new, empty cluster of one whose adoption was taken back.
-    private mutating func stayWithdrawn() -> Turn? {
+    private mutating func stayWithdrawn() -> RuleResult? {
         guard self.status.clusterID == nil, self.status.adoption?.withdrawnAt != nil, self.operation == nil else { return nil }
         self.block(
             Self.takeOver, "spec.bootstrap.adopt was taken out, and the members of \(self.name) left that cluster again",
@@ -319,7 +319,7 @@ extension Draft {
     }
 
     /// Takes members of ours out of a cluster whose old members serve it, before ours end: else its quorum might end with them.
-    mutating func leaveAdopted() -> Turn? {
+    mutating func leaveAdopted() -> RuleResult? {
         let own = self.view.members.filter { member in
             member.process != nil && !self.wasTakenOver(member) && (member.entry != nil || !self.view.membershipKnown)
         }
@@ -347,7 +347,7 @@ extension Draft {
 
 // MARK: Leaving it alone
 
-extension Draft {
+extension DecisionBuilder {
     /// Why no member is changed now, though old ones are left.
     var adoptionHold: (reason: String, until: String)? {
         guard let adoption = self.status.activeAdoption, self.view.membershipKnown else { return nil }
@@ -458,7 +458,7 @@ extension Draft {
     }
 
     /// Keeps a cluster from being taken for a lost one, and restored, because its old members are not seen.
-    mutating func waitForAdopted() -> Turn? {
+    mutating func waitForAdopted() -> RuleResult? {
         guard self.isAdopting, !self.view.isQuorate else { return nil }
         let silent = self.view.members.filter { $0.isAdopted && !$0.isHealthy }.map(\.name)
         let silence = silent.isEmpty ? "it has no leader that answers" : "\(silent.joined(separator: ", ")) do not answer"

@@ -1,10 +1,10 @@
 internal import ClusterState
 internal import Resources
 
-extension Draft {
+extension DecisionBuilder {
     /// Ends the care for a cluster whose owner ordered that. Nothing is stopped, and all data stays: `deletionPolicy` is for
     /// clusters that are deleted.
-    mutating func letGo() -> Turn? {
+    mutating func letGo() -> RuleResult? {
         guard self.cluster.metadata.deletionTimestamp == nil, ReleaseOrder.isGiven(to: self.cluster.metadata) else {
             return nil
         }

@@ -4,11 +4,11 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     // MARK: Deletion
 
     /// Stops the members of a cluster whose object was deleted. Data stays unless the policy says otherwise.
-    mutating func delete() -> Turn? {
+    mutating func delete() -> RuleResult? {
         guard self.cluster.metadata.deletionTimestamp != nil else { return nil }
         self.status.phase = .deleting
         if self.operation?.type != .delete {
@@ -81,7 +81,7 @@ extension Draft {
         return isOver ? "the cluster had no quorum for five minutes" : nil
     }
 
-    private mutating func takeFinalSnapshot() -> Turn? {
+    private mutating func takeFinalSnapshot() -> RuleResult? {
         self.operation?.step = .snapshot
         guard self.view.isQuorate else {
             self.block(
@@ -97,7 +97,7 @@ extension Draft {
 
     // MARK: When nothing is done
 
-    mutating func pause() -> Turn? {
+    mutating func pause() -> RuleResult? {
         guard self.spec.paused else {
             if self.status.phase == .paused { self.status.phase = .running }
             return nil
@@ -111,7 +111,7 @@ extension Draft {
     private static let sightOfPods = "Kubernetes lists the pods and claims"
 
     /// Waits while the machine cannot be read: an empty answer proves nothing.
-    mutating func waitForSight() -> Turn? {
+    mutating func waitForSight() -> RuleResult? {
         guard let failure = self.input.observed.runtimeFailure else { return nil }
         self.block(
             "Everything", failure,

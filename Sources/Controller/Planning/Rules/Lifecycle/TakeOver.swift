@@ -7,11 +7,11 @@ internal import Runtimes
 // Members of an adopted cluster that stay where they are: their processes become ours, and each runs as the spec says from its
 // next start on, which `updateMembers` brings about, one at a time and the leader last.
 
-extension Draft {
+extension DecisionBuilder {
     /// Takes over the processes of an adopted cluster's members, all at once or none: half of them would be no cluster that
     /// somebody cares for.
     /// - Parameter adopted: The members that are left, without a place of ours.
-    mutating func takeOver(_ adopted: [MemberView]) -> Turn? {
+    mutating func takeOver(_ adopted: [MemberView]) -> RuleResult? {
         var processes: [String: FoundProcess] = [:]
         var (missing, obstacles): ([String], [String]) = ([], [])
         var names = self.freeNames

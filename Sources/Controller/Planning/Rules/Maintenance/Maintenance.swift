@@ -4,10 +4,10 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     // MARK: Compaction
 
-    mutating func compact() -> Turn? {
+    mutating func compact() -> RuleResult? {
         if let done = self.memory.compaction {
             self.status.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
             self.status.maintenance.lastCompactionTime = done.time
@@ -20,7 +20,7 @@ extension Draft {
     }
 
     /// As etcd's own periodic compactor: once per retention (at most an hour), to the revision of that long ago.
-    private mutating func compactPeriodically(keeping retention: Duration) -> Turn? {
+    private mutating func compactPeriodically(keeping retention: Duration) -> RuleResult? {
         let spacing = max(retention / 20, .seconds(1))
         if (self.memory.samples.last.map { self.now - $0.time >= spacing }) ?? true {
             self.memory.samples.append(.init(time: self.now, revision: self.view.revision))
@@ -38,7 +38,7 @@ extension Draft {
     }
 
     /// In steps of a tenth of the retention, so that a busy cluster is not compacted in every turn.
-    private mutating func compactByRevision(keeping retention: Int64) -> Turn? {
+    private mutating func compactByRevision(keeping retention: Int64) -> RuleResult? {
         let target = self.view.revision - retention
         let behind = target - self.status.maintenance.lastCompactedRevision
         guard target > 1, behind >= max(1, retention / 10) else { return nil }
@@ -51,7 +51,7 @@ extension Draft {
     // MARK: Defragmentation
 
     /// One member at a time, the leader last, and only while every member is healthy.
-    mutating func defragment() -> Turn? {
+    mutating func defragment() -> RuleResult? {
         self.mergeDefragmented()
         guard let rule = self.spec.maintenance.defragmentation else { return nil }
         self.openDefragmentationCycle(rule)
@@ -77,7 +77,7 @@ extension Draft {
     }
 
     /// Defragments a member. A leader first hands over, since a member does nothing else while it rewrites its database.
-    private mutating func defragment(_ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false) -> Turn? {
+    private mutating func defragment(_ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false) -> RuleResult? {
         if member.name == self.view.leader, let heir = self.followersFirst.first(where: { $0.name != member.name }),
             let id = heir.entry?.id
         {
@@ -149,7 +149,7 @@ extension Draft {
     // MARK: No space
 
     /// The NOSPACE alarm: compact what may be compacted, defragment every member, disarm once there is room again.
-    mutating func handleSpaceAlarm() -> Turn? {
+    mutating func handleSpaceAlarm() -> RuleResult? {
         guard let alarms = self.input.observed.alarms else { return nil }
         let raised = alarms.filter { $0.alarm == .noSpace }.map(\.memberID)
         guard !raised.isEmpty else {
@@ -185,7 +185,7 @@ extension Draft {
         return self.disarm(raised, since: cycle)
     }
 
-    private mutating func disarm(_ raised: [UInt64], since cycle: Timestamp) -> Turn? {
+    private mutating func disarm(_ raised: [UInt64], since cycle: Timestamp) -> RuleResult? {
         // A member raises the alarm by the quota that it runs with, which is the spec's only after a restart.
         func isFull(_ member: MemberView, at quota: Int64) -> Bool {
             Double(member.response?.dbSize ?? 0) >= 0.9 * Double(quota)

@@ -7,7 +7,7 @@ internal import Runtimes
 // A member whose database is larger than its quota takes no writes, and the alarm that it raises costs history. So a quota is
 // not lowered below what is there.
 
-extension Draft {
+extension DecisionBuilder {
     /// The quota that members get: the spec's or, while their databases would not fit into that, the one that they have.
     var quota: Int64 {
         let wanted = self.spec.storage.quota

@@ -4,11 +4,11 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Makes the cluster, or brings back one whose data was kept. A member is started as part of a *new* cluster only
     /// while the cluster never had an id, and only when the member never ran: `new` on an emptied disk would silently lose
     /// what the others acknowledged.
-    mutating func bootstrap() -> Turn? {
+    mutating func bootstrap() -> RuleResult? {
         guard self.status.clusterID == nil, self.operation?.type != .restore else { return nil }
         if self.operation?.type != .bootstrap {
             let kept = self.view.members.filter { ($0.process?.data ?? .empty) != .empty }
@@ -56,7 +56,7 @@ extension Draft {
     }
 
     /// Gives other names to members whose names something else has, as long as none of them ran.
-    private mutating func renameTaken(_ names: [String], isAdoption: Bool) -> Turn? {
+    private mutating func renameTaken(_ names: [String], isAdoption: Bool) -> RuleResult? {
         let taken = names.filter { self.isTaken($0) }
         let isUntouched = self.view.members.allSatisfy { !$0.isRunning && ($0.process?.data ?? .empty) == .empty }
         guard !taken.isEmpty, !isAdoption, isUntouched else { return nil }
@@ -76,7 +76,7 @@ extension Draft {
     }
 
     /// Ends the bootstrap once the members agree on a cluster id. From then on no member is started as part of a new cluster.
-    private mutating func recordClusterID(peerURLs: Set<String>, isAdoption: Bool) -> Turn? {
+    private mutating func recordClusterID(peerURLs: Set<String>, isAdoption: Bool) -> RuleResult? {
         guard self.view.isQuorate, let clusterID = self.view.clusterID else {
             if isAdoption || self.view.members.contains(where: { $0.process?.data == .lost }) {
                 return self.restoreTrust() ?? self.handleQuorumLoss()

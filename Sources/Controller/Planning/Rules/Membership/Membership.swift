@@ -4,10 +4,10 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Brings the member list to what the spec wants, one change at a time. Each step compares the live list with the spec
     /// again, so the spec may change midway.
-    mutating func changeMembership() -> Turn? {
+    mutating func changeMembership() -> RuleResult? {
         guard self.view.isQuorate else { return nil }
         if let hold = self.adoptionHold {
             self.block(Self.takeOver, hold.reason, until: hold.until)
@@ -21,7 +21,7 @@ extension Draft {
         return self.nextChange()
     }
 
-    private mutating func nextChange() -> Turn? {
+    private mutating func nextChange() -> RuleResult? {
         if let turn = self.leadWithRightData() { return turn }
         switch self.operation?.change {
         case .addMember(let name, let replaced): return self.continueAddition(of: name, replacing: replaced)
@@ -35,7 +35,7 @@ extension Draft {
 
     // MARK: Adding
 
-    private mutating func scale() -> Turn? {
+    private mutating func scale() -> RuleResult? {
         let voters = self.view.voters
         if voters.count < self.spec.replicas {
             guard self.allHealthy(toDo: "AddMember") else { return nil }
@@ -56,7 +56,7 @@ extension Draft {
 
     /// Moves a member away from a machine that is being drained, or whose data differs: another one joins first, so that no
     /// margin is lost.
-    private mutating func moveMember() -> Turn? {
+    private mutating func moveMember() -> RuleResult? {
         for member in self.differing where !self.isCondemned(member) {
             self.block("Replace \(member.name)", "its data differed", until: "its data is compared again, and still differs")
         }
@@ -76,7 +76,7 @@ extension Draft {
         return self.beginAddition(replacing: member.name)
     }
 
-    mutating func beginAddition(replacing old: String?) -> Turn? {
+    mutating func beginAddition(replacing old: String?) -> RuleResult? {
         let name = self.isInPods ? self.spare ?? self.takeNames(1)[0] : self.freeName()
         let count = self.view.voters.count
         let scaling = self.isAdopting ? "Take the cluster over" : "Scale from \(count) to \(self.spec.replicas)"
@@ -86,7 +86,7 @@ extension Draft {
     }
 
     /// Goes on with a learner of ours that no operation names, since the status was lost.
-    private mutating func adoptLearner() -> Turn? {
+    private mutating func adoptLearner() -> RuleResult? {
         guard let learner = self.view.learners.first(where: { $0.process != nil }) else { return nil }
         self.begin(
             .addMember(learner.name, replacing: nil), step: .promote, intent: "Promote the learner \(learner.name).")
@@ -94,7 +94,7 @@ extension Draft {
     }
 
     /// Provision, add as a learner, start, promote.
-    private mutating func continueAddition(of name: String, replacing old: String?) -> Turn? {
+    private mutating func continueAddition(of name: String, replacing old: String?) -> RuleResult? {
         let member = self.view[name]
         if let member, member.entry != nil, !member.isLearner { return self.completeAddition(of: member, replacing: old) }
         // The spec may want fewer members by now: one that does not vote yet is removed again.
@@ -163,7 +163,7 @@ extension Draft {
         max(self.spec.recovery.memberLossReplaceAfter, .seconds(10)) * (1 << min(self.memory.abandonedLearners, 6))
     }
 
-    private mutating func startLearner(_ name: String) -> Turn? {
+    private mutating func startLearner(_ name: String) -> RuleResult? {
         guard let member = self.view[name], self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
         self.operation?.step = .start
         return self.act(
@@ -173,7 +173,7 @@ extension Draft {
 
     /// Promotes a learner that is within 1,000 entries of the leader in two turns in a row. A share of the log would mean
     /// millions of entries on an old cluster.
-    private mutating func promoteWhenCaughtUp(_ name: String, id: UInt64) -> Turn? {
+    private mutating func promoteWhenCaughtUp(_ name: String, id: UInt64) -> RuleResult? {
         self.operation?.step = .promote
         guard let leader = self.view.leader.flatMap({ self.view[$0]?.response }), let response = self.view[name]?.response
         else {
@@ -192,7 +192,7 @@ extension Draft {
             .promote(member: name, id: id, via: self.view.endpoints), why: "\(name) has caught up (\(lag) entries behind).")
     }
 
-    private mutating func completeAddition(of member: MemberView, replacing old: String?) -> Turn? {
+    private mutating func completeAddition(of member: MemberView, replacing old: String?) -> RuleResult? {
         guard member.isHealthy else {
             if member.isLost || self.isOverdue(member) { return self.endOperation("\(member.name) votes but is not healthy.") }
             return self.wait("Waiting for \(member.name) to follow the leader.")
@@ -204,13 +204,13 @@ extension Draft {
         return self.endOperation("\(member.name) is a member.")
     }
 
-    private mutating func abandonAddition(of member: MemberView?) -> Turn? {
+    private mutating func abandonAddition(of member: MemberView?) -> RuleResult? {
         guard let member else { return self.endOperation("No further member is wanted.") }
         if let entry = member.entry { return self.removeLearner(member.name, id: entry.id, "no further member is wanted") }
         return self.clearPlace(member.name, label: "unwanted")
     }
 
-    private mutating func removeLearner(_ name: String, id: UInt64, _ reason: String) -> Turn? {
+    private mutating func removeLearner(_ name: String, id: UInt64, _ reason: String) -> RuleResult? {
         self.begin(
             .removeMember(name, id: nil, isReplaced: false), step: .removeMember,
             intent: "Remove the learner \(name): \(reason).")
@@ -220,7 +220,7 @@ extension Draft {
     // MARK: Helpers
 
     /// Stops what runs in a place that no listed member has, then moves it aside.
-    private mutating func clearPlace(_ name: String, label: String) -> Turn? {
+    private mutating func clearPlace(_ name: String, label: String) -> RuleResult? {
         guard let process = self.view[name]?.process else { return self.endOperation("\(name) is gone.") }
         // A pod on a silent node is told to end when it is retired.
         if process.pid != nil, !process.isUnseen {
@@ -261,7 +261,7 @@ extension Draft {
 
 // MARK: Removing
 
-extension Draft {
+extension DecisionBuilder {
     /// Which voter goes next when there are too many: one that lost its data, one whose data differs, one that is not healthy,
     /// else the highest ordinal; the leader last.
     private func victim() -> MemberView? {
@@ -285,7 +285,7 @@ extension Draft {
 
     /// Removes a voter that lost its data, or has been unhealthy for longer than the spec allows. A new member with a new id
     /// then replaces it. Removing first costs nothing: with one voter down, V and V-1 members tolerate the same.
-    private mutating func replaceBroken() -> Turn? {
+    private mutating func replaceBroken() -> RuleResult? {
         for member in self.view.listed where member.isLost || (!member.isHealthy && self.isOverdue(member)) {
             guard self.isOurs(member) else {
                 self.block(
@@ -360,7 +360,7 @@ extension Draft {
     }
 
     /// Let another lead, remove from etcd's list, stop, move the data aside.
-    mutating func continueRemoval() -> Turn? {
+    mutating func continueRemoval() -> RuleResult? {
         guard let operation = self.operation, case .removeMember(let name, let id, let isReplaced) = operation.change else {
             return nil
         }
@@ -390,7 +390,7 @@ extension Draft {
     }
 
     /// Nil when no other member can lead.
-    mutating func moveLeaderAway(from member: MemberView) -> Turn? {
+    mutating func moveLeaderAway(from member: MemberView) -> RuleResult? {
         let differing = self.differing
         let others = self.view.voters.filter { $0.name != member.name && $0.isHealthy && !differing.contains($0) }
         // One of an adopted cluster would have to hand over again.
@@ -402,7 +402,7 @@ extension Draft {
             .moveLeader(to: heir.name, id: id, leader: endpoint), why: "\(member.name) leads and is to be removed.")
     }
 
-    private mutating func completeRemoval(of name: String, isReplaced: Bool) -> Turn? {
+    private mutating func completeRemoval(of name: String, isReplaced: Bool) -> RuleResult? {
         let isAway = self.view.abandoned.contains(name)
         let place = self.isInPods ? "pod" : "machine"
         let rest =
@@ -425,7 +425,7 @@ extension Draft {
     }
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
-    mutating func stopForeign() -> Turn? {
+    mutating func stopForeign() -> RuleResult? {
         guard self.view.isQuorate else { return nil }
         let foreign = self.view.members.filter { $0.isRunning && !$0.isUnseen && self.view.isForeign($0) }.map(\.name)
         guard !foreign.isEmpty else { return nil }
@@ -441,7 +441,7 @@ extension Draft {
 
     /// Clears a place where no machine is free for a new member, and former members that came back have one. The addition has
     /// done nothing yet, and begins anew.
-    private mutating func makeRoom() -> Turn? {
+    private mutating func makeRoom() -> RuleResult? {
         guard self.spec.runtime.hosts != nil, self.freeHost(besides: []) == nil,
             let stray = self.view.members.first(where: { $0.process != nil && $0.entry == nil && !$0.isUnseen })
         else { return nil }
@@ -455,7 +455,7 @@ extension Draft {
     }
 
     /// Moves aside what an interrupted removal or addition left, in the third turn: a single member list may be old.
-    private mutating func retireStray() -> Turn? {
+    private mutating func retireStray() -> RuleResult? {
         guard
             let stray = self.view.members.first(where: {
                 $0.process != nil && $0.entry == nil && self.memory.strays[$0.name] ?? 0 >= 3

@@ -4,9 +4,9 @@ internal import Runtimes
 
 // On which machine a member stands, for clusters whose spec has runtime.hosts: one on each, spread over zones.
 
-extension Draft {
+extension DecisionBuilder {
     /// Gives members places, each on a machine of its own; waits where too few are free.
-    mutating func provision(_ members: [String], why: String) -> Turn? {
+    mutating func provision(_ members: [String], why: String) -> RuleResult? {
         var hosts: [String: String] = [:]
         if self.spec.runtime.hosts != nil {
             for member in members {

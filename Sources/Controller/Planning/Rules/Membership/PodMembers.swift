@@ -6,7 +6,7 @@ internal import Runtimes
 
 // What is different for members in pods: the scheduler finds them nodes, and each name is used once.
 
-extension Draft {
+extension DecisionBuilder {
     var isInPods: Bool { Places(self.cluster).cluster.runtime == .pods }
 
     /// Whether a member could go nowhere.

@@ -5,10 +5,10 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Starts every member of the cluster that does not run. This is always safe: the member's own data, or the cluster's list,
     /// says which member it is.
-    mutating func startMembers() -> Turn? {
+    mutating func startMembers() -> RuleResult? {
         var starts: [MemberStart] = []
         var waiting = false
         for member in self.view.members {
@@ -71,7 +71,7 @@ extension Draft {
     }
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// Members that run another engine than the spec's, or with other options.
     var outdated: [MemberView] {
         self.view.listed.filter { self.runsOtherEngine($0) || self.hasOtherOptions($0) }
@@ -110,7 +110,7 @@ extension Draft {
 
     /// Restarts members with another engine or changed options, and those that a person named: one at a time, the leader last
     /// and after it handed over, and only while every member is healthy and has caught up.
-    mutating func updateMembers() -> Turn? {
+    mutating func updateMembers() -> RuleResult? {
         self.reportTakenOver()
         var due = self.view.listed.filter {
             self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isOrderedToRestart($0)
@@ -154,7 +154,7 @@ extension Draft {
     }
 
     /// Takes the next step with one of the members that are to be restarted, the leader last.
-    private mutating func updateNext(of due: [MemberView]) -> Turn? {
+    private mutating func updateNext(of due: [MemberView]) -> RuleResult? {
         guard let next = due.first(where: { $0.name != self.view.leader }) ?? due.first else { return nil }
         if let url = self.newPeerURL(of: next), let id = next.entry?.id {
             return self.act(
@@ -176,7 +176,7 @@ extension Draft {
     }
 
     /// - Parameter engine: Nil for the one that it would be started with had it ended.
-    private mutating func restart(_ member: MemberView, with engine: EngineChoice? = nil) -> Turn? {
+    private mutating func restart(_ member: MemberView, with engine: EngineChoice? = nil) -> RuleResult? {
         var start = self.memberStart(member.name, self.joinOptions(for: member))
         if let engine { start.engine = engine }
         let (changes, why) =

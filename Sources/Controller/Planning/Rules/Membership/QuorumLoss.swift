@@ -4,10 +4,10 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Says whether lost quorum can come back, and does what the spec's mode allows. Members whose data is there were started
     /// by an earlier rule.
-    mutating func handleQuorumLoss() -> Turn? {
+    mutating func handleQuorumLoss() -> RuleResult? {
         guard !self.view.isQuorate else { return nil }
         let since = self.lostSince
         let survivors = self.survivors
@@ -85,7 +85,7 @@ extension Draft {
     private var isLeaderMissed: Bool { self.view.voters.contains { $0.response?.leader == 0 } }
 
     /// Restarts members that run and have not answered for long: one a turn, and each once.
-    private mutating func restartSilent(_ survivors: [MemberView]) -> Turn? {
+    private mutating func restartSilent(_ survivors: [MemberView]) -> RuleResult? {
         guard self.versionRefusal == nil else { return nil }
         for member in survivors
         where member.isRunning && !member.isUnseen && self.longSilence(of: member)?.isAfterStart == false {
@@ -128,7 +128,7 @@ extension Draft {
     /// One for each loss of quorum.
     private var automaticName: String { EtcdRestore.automaticName(for: self.name, since: self.lostSince) }
 
-    private mutating func requestAutomaticRestore() -> Turn? {
+    private mutating func requestAutomaticRestore() -> RuleResult? {
         if let open = self.openRestores.first(where: { $0.spec.approved && !self.hasBegun($0) }) {
             if !open.status.message.isEmpty {
                 self.block("Restore", open.status.message, until: "it can be done: it is tried again", isTransient: true)

@@ -4,9 +4,9 @@ internal import Resources
 internal import Runtimes
 
 /// What was moved aside, and when it is deleted.
-extension Draft {
+extension DecisionBuilder {
     /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
-    mutating func clearRemoved() -> Turn? {
+    mutating func clearRemoved() -> RuleResult? {
         if let turn = self.discardStagedData() { return turn }
         guard let age = self.spec.recovery.keepRemoved, let removed = self.input.observed.removed, self.operation == nil,
             self.view.isQuorate
@@ -31,10 +31,10 @@ extension Conditions {
 
     /// There only while what was moved aside takes more than the members' data, and much.
     func removedData() -> Condition? {
-        guard let removed = self.draft.input.observed.removed, removed.bytes > max(Self.much, removed.liveBytes) else {
+        guard let removed = self.builder.input.observed.removed, removed.bytes > max(Self.much, removed.liveBytes) else {
             return nil
         }
-        let age = self.draft.spec.recovery.keepRemoved
+        let age = self.builder.spec.recovery.keepRemoved
         let rule = age.map { "spec.recovery.keepRemoved deletes it after \($0.textInDays)" }
         return self.make(
             "RemovedDataKept", .true, "TakesMuch",

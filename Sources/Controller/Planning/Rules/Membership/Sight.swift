@@ -5,7 +5,7 @@ internal import Runtimes
 
 // What is said of members whose machines or pods do not answer.
 
-extension Draft {
+extension DecisionBuilder {
     /// Tells when machines or pods stop answering, and when they are back.
     mutating func reportHosts() {
         let processes = self.input.observed.processes

@@ -5,13 +5,13 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     // MARK: Beginning
 
     /// Begins the oldest restore that was approved. The others get a report of what they would do.
     ///
     /// This goes on while a restore is under way: one that is approved then replaces it, at whatever step it is.
-    mutating func beginRestore() -> Turn? {
+    mutating func beginRestore() -> RuleResult? {
         let open = self.openRestores
         let askers = Set(open.map(\.metadata.name))
         self.memory.attended.formIntersection(askers)
@@ -31,7 +31,7 @@ extension Draft {
     }
 
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
-    mutating func attend(to restore: EtcdRestore) -> Turn? {
+    mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
         // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
@@ -65,7 +65,7 @@ extension Draft {
     ///
     /// A preview holds nothing up. While the data of an approved restore is built, members that exit are started again, and
     /// nothing else is changed: the data would no longer be that of the cluster it replaces.
-    private mutating func build(_ restore: EtcdRestore, with action: Action, why: String) -> Turn? {
+    private mutating func build(_ restore: EtcdRestore, with action: Action, why: String) -> RuleResult? {
         // A preview would read the old members' data while a restore moves it aside, which normally takes seconds.
         if !restore.spec.approved, self.restoration != nil, self.holdsOldMembers, let since = self.operation?.startedAt,
             self.now - since < .seconds(30)
@@ -88,7 +88,7 @@ extension Draft {
 
     /// - Parameter kept: Members that a deleted cluster of this name left. The spec asks for other data, so theirs is moved
     ///   aside.
-    mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> Turn? {
+    mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> RuleResult? {
         switch self.choice(for: source, of: nil) {
         case .known(let choice):
             let instead =
@@ -112,7 +112,7 @@ extension Draft {
         }
     }
 
-    private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> Turn? {
+    private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
         self.event(
             "RecoveryApproved", "Restore \(name) begins from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
@@ -189,7 +189,7 @@ extension Draft {
     }
 
     /// Removes data that was built for a restore which then did not begin, or was cancelled.
-    mutating func discardStagedData() -> Turn? {
+    mutating func discardStagedData() -> RuleResult? {
         guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
             self.status.clusterID != nil
         else { return nil }
@@ -200,7 +200,7 @@ extension Draft {
 
     /// Stop all, move all aside, write the data of one member, start it. Each step looks at the machine first, so that it can
     /// be taken again after any crash. Nothing is deleted.
-    mutating func continueRestore() -> Turn? {
+    mutating func continueRestore() -> RuleResult? {
         guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
         if !restoration.discardsMembers, self.holdsOldMembers {
             restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
@@ -219,7 +219,7 @@ extension Draft {
         (self.operation?.step == .stop || self.operation?.step == .moveAside) && self.restoration?.discardsMembers == false
     }
 
-    private mutating func takeRestoreStep() -> Turn? {
+    private mutating func takeRestoreStep() -> RuleResult? {
         guard let restoration = self.restoration else { return nil }
         if let failure = restoration.failure { return self.awaitReplacement(because: failure) }
         switch self.operation?.step {
@@ -231,7 +231,7 @@ extension Draft {
     }
 
     /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
-    private mutating func fail(_ restoration: Restoration, because failure: String) -> Turn {
+    private mutating func fail(_ restoration: Restoration, because failure: String) -> RuleResult {
         var failed = restoration
         failed.failure = failure
         self.operation?.change = .restore(failed)
@@ -240,7 +240,7 @@ extension Draft {
         return self.awaitReplacement(because: failure)
     }
 
-    private mutating func awaitReplacement(because failure: String) -> Turn {
+    private mutating func awaitReplacement(because failure: String) -> RuleResult {
         let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
         let remedy = "quorate restore \(self.name) plans another restore\(undo)"
         if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
@@ -251,7 +251,7 @@ extension Draft {
         return self.wait("The restore failed, and no member runs.", for: .seconds(1))
     }
 
-    private mutating func stopMembers(_ restoration: Restoration) -> Turn? {
+    private mutating func stopMembers(_ restoration: Restoration) -> RuleResult? {
         self.report(.stopping)
         let running = self.view.members.filter(\.isRunning).map(\.name)
         if !running.isEmpty {
@@ -261,7 +261,7 @@ extension Draft {
         return self.moveDataAside(restoration)
     }
 
-    private mutating func moveDataAside(_ restoration: Restoration) -> Turn? {
+    private mutating func moveDataAside(_ restoration: Restoration) -> RuleResult? {
         self.report(.movingAside)
         if self.view.members.contains(where: \.isRunning) {
             self.operation?.step = .stop
@@ -280,7 +280,7 @@ extension Draft {
         return self.wait("The old data is out of the way.", for: .milliseconds(10))
     }
 
-    private mutating func restoreData(_ restoration: Restoration) -> Turn? {
+    private mutating func restoreData(_ restoration: Restoration) -> RuleResult? {
         self.report(.restoring)
         let member = restoration.member
         if self.isTaken(member) {
@@ -311,7 +311,7 @@ extension Draft {
         }
     }
 
-    private mutating func startRestored(_ restoration: Restoration) -> Turn? {
+    private mutating func startRestored(_ restoration: Restoration) -> RuleResult? {
         self.report(.starting)
         let name = restoration.member
         guard let member = self.view[name], let process = member.process, process.data == .present else {

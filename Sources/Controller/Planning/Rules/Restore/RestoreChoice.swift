@@ -29,7 +29,7 @@ enum RestoreAnswer {
     case missing(String)
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// How long a refusal stands for a restore that no person would ask for again.
     private static let refusalLifetime: Duration = .seconds(30)
 
@@ -171,7 +171,7 @@ extension Draft {
 
 // MARK: What was shown is what happens
 
-extension Draft {
+extension DecisionBuilder {
     /// How the cluster stands, for a plan that is shown now.
     var basis: RestoreBasis {
         let isQuorate = self.view.isQuorate
@@ -226,7 +226,7 @@ extension Draft {
         clusterID.isEmpty ? "no cluster yet" : "cluster \(clusterID)"
     }
 
-    mutating func outdate(_ restore: EtcdRestore, _ difference: String) -> Turn? {
+    mutating func outdate(_ restore: EtcdRestore, _ difference: String) -> RuleResult? {
         self.refuse(
             restore, .outdated, "Not carried out: \(difference). \(restore.planCommand) shows what it would do now.")
         return nil

@@ -7,7 +7,7 @@ internal import Runtimes
 
 // The plan and the report of a restore. Both are made from the same values, so they agree.
 
-extension Draft {
+extension DecisionBuilder {
     /// Completes the restores whose cluster has grown to its size.
     mutating func completeGrownRestores() {
         let wanted = self.spec.replicas

@@ -5,7 +5,7 @@ internal import Resources
 internal import Runtimes
 
 /// Taking a restore back: what it moved aside is brought back by another one.
-extension Draft {
+extension DecisionBuilder {
     /// What the last restore in place moved aside and is still there: of each member the newest.
     var lastMovedAside: [RemovedData] {
         guard let removed = self.input.observed.removed else { return [] }
@@ -59,7 +59,7 @@ extension Draft {
 
     /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
     /// again, as any that do not run.
-    mutating func cancelRestore(_ restoration: Restoration) -> Turn? {
+    mutating func cancelRestore(_ restoration: Restoration) -> RuleResult? {
         guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
             let name = restoration.request, restoration.inheritedLabel == nil
         else { return nil }
@@ -79,5 +79,5 @@ extension Draft {
 
 extension LastRestore {
     /// The label of the data that it moved aside.
-    var label: String { self.movedAsideAs ?? (self.name.isEmpty ? Draft.bootstrapLabel : self.name) }
+    var label: String { self.movedAsideAs ?? (self.name.isEmpty ? DecisionBuilder.bootstrapLabel : self.name) }
 }

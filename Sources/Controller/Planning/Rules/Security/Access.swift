@@ -5,7 +5,7 @@ internal import Resources
 // Members that refuse the controller. A refusal is an answer: such a member runs, and what is wrong, if anything, is between
 // it and the controller. So it is neither restarted nor replaced, and its cluster is not restored.
 
-extension Draft {
+extension DecisionBuilder {
     /// What etcd says to a controller that is none of its users; nil where it has no users, or nobody could be asked.
     var userRefusal: String? {
         self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.needsUser)?.failure
@@ -24,7 +24,7 @@ extension Draft {
     }
 
     /// Keeps a cluster that runs from being taken for a lost one, because it does not let the controller in.
-    mutating func waitForAccess() -> Turn? {
+    mutating func waitForAccess() -> RuleResult? {
         guard !self.view.isQuorate else { return nil }
         let serving = self.view.voters.first(where: \.reachesQuorum).flatMap { member in
             member.refusal.map { (member: member.name, refusal: $0) }
@@ -45,7 +45,7 @@ extension Draft {
 
     /// Says which change of members is due, and does not begin it: etcd would refuse it midway.
     /// - Parameter next: What would be done.
-    mutating func withholdChange(because refusal: String, _ next: (inout Draft) -> Turn?) {
+    mutating func withholdChange(because refusal: String, _ next: (inout DecisionBuilder) -> RuleResult?) {
         var trial = self
         guard next(&trial) != nil else { return }
         let intent = trial.operation.map { $0.member == nil ? "" : "\($0.intent) " } ?? ""
@@ -53,7 +53,7 @@ extension Draft {
     }
 
     /// A restore would end with a cluster that refuses the controller as well, and could not grow: that is for a person.
-    mutating func leaveRestoreToPerson() -> Turn? {
+    mutating func leaveRestoreToPerson() -> RuleResult? {
         guard let member = self.view.voters.first(where: { $0.refusal != nil }), let refusal = member.refusal else {
             return nil
         }

@@ -16,7 +16,7 @@ internal import Runtimes
 //
 // Each of these steps takes a quorum. Without one, members start as they last ran: so they understood each other.
 
-extension Draft {
+extension DecisionBuilder {
     var places: [MemberView] { self.view.members.filter { $0.process != nil } }
 
     /// All authorities, oldest first, as the name of the file that holds them.
@@ -93,7 +93,7 @@ extension Draft {
 
     /// Gives members the certificates that they need, before anything is started with them. Files alone change, so that this is
     /// safe whatever the state of the cluster, and brings back one whose certificates all ended.
-    mutating func issueCertificates() -> Turn? {
+    mutating func issueCertificates() -> RuleResult? {
         guard self.issuesCertificates else { return nil }
         let tls = self.spec.tls ?? TLSSpec()
         guard let authorities = self.input.observed.authorities else {
@@ -146,7 +146,7 @@ extension Draft {
     }
 
     /// Restarts members that trust no authority any more that there is: they believe nobody, and nobody them. Their data stays.
-    mutating func restoreTrust() -> Turn? {
+    mutating func restoreTrust() -> RuleResult? {
         let known = (self.input.observed.authorities ?? []).filter { $0.ends > self.now }.map { String($0.id.prefix(8)) }
         guard self.issuesCertificates, self.versionRefusal == nil, !known.isEmpty else { return self.waitForAccess() }
         for member in self.places where member.isRunning && !member.isHealthy && !member.isUnseen {
@@ -169,7 +169,7 @@ extension Draft {
     }
 
     /// Replaces an authority long before it ends. Each step waits until a connection to every member has proven the last one.
-    mutating func rotateAuthorities() -> Turn? {
+    mutating func rotateAuthorities() -> RuleResult? {
         guard self.view.isQuorate, self.operation == nil, self.issuesCertificates, let tls = self.spec.tls,
             let authorities = self.input.observed.authorities, let newest = authorities.last,
             let signer = authorities.last(where: { $0.signsSince != nil }), self.outdated.isEmpty

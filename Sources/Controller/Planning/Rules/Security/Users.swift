@@ -5,9 +5,9 @@ internal import Runtimes
 
 // etcd's users, where the spec has `auth`. Without it they are left to people.
 
-extension Draft {
+extension DecisionBuilder {
     /// Has etcd ask everybody for a user, and gives root the password that the spec names.
-    mutating func keepUsers() -> Turn? {
+    mutating func keepUsers() -> RuleResult? {
         guard let auth = self.spec.auth, self.view.isQuorate, let root = self.input.observed.root else { return nil }
         if let failure = root.failure {
             self.block("Give root its password", failure, until: "\(auth.place) can be read and has a password")
@@ -25,7 +25,7 @@ extension Draft {
     }
 
     /// Does not create a cluster that could not be given its root password: it would be open to everybody.
-    mutating func waitForRootPassword() -> Turn? {
+    mutating func waitForRootPassword() -> RuleResult? {
         guard let auth = self.spec.auth, let failure = self.input.observed.root?.failure else { return nil }
         self.block("Bootstrap", failure, until: "\(auth.place) can be read and has a password")
         return self.wait("The cluster is not created without root's password: \(failure).", for: .seconds(1))
@@ -46,7 +46,7 @@ extension Draft {
             + (isRoot ? "." : ", and the cluster has one member until spec.auth names the password of root.")
     }
 
-    private mutating func enableAuthentication(_ auth: AuthSpec) -> Turn? {
+    private mutating func enableAuthentication(_ auth: AuthSpec) -> RuleResult? {
         let what = "Enable authentication"
         // The members of a cluster that is to speak TLS get the password over that.
         if self.spec.tls != nil, self.view.endpoints.contains(where: { !$0.hasPrefix("https://") }) {

@@ -28,7 +28,7 @@ extension MemberView {
     fileprivate var lastEngine: EngineChoice? { self.process?.lastEngine }
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// Why no member may be moved to the engine that the spec names: its data is of a release that this one cannot follow on.
     var versionRefusal: String? {
         let members = self.view.members.filter { !$0.isFormer }.map { member in
@@ -56,7 +56,7 @@ extension Draft {
 
     /// Ends a downgrade that the spec does not want, or not any more. Until then the cluster keeps the earlier version,
     /// whatever its members run.
-    mutating func cancelDowngrade() -> Turn? {
+    mutating func cancelDowngrade() -> RuleResult? {
         guard self.view.isQuorate, self.versionRefusal == nil, let target = self.downgradeTarget,
             target < self.spec.engine.level
         else { return nil }
@@ -69,7 +69,7 @@ extension Draft {
     enum Readiness {
         case ready
         /// With what is done about it; nil where it comes by itself.
-        case notYet(Turn?)
+        case notYet(RuleResult?)
     }
 
     /// Has the cluster go back to an earlier release, where the spec names one, before any member does.

@@ -8,7 +8,7 @@ internal import Runtimes
 // and never just for a newer program. An order names processes, not times: clocks of machines differ, and a process that is
 // there no longer was ended, whoever did it. So an order counts once, and a controller that takes over knows how far it is.
 
-extension Draft {
+extension DecisionBuilder {
     /// Whether a member's program was replaced since it started; nil where that is not known.
     func runsOldProgram(_ member: MemberView) -> Bool? {
         guard let process = member.process, !member.isUnseen else { return nil }

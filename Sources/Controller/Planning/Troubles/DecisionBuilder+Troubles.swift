@@ -10,7 +10,7 @@ struct TroubleVerdict: Hashable {
     var message: String
 }
 
-extension Draft {
+extension DecisionBuilder {
     /// How long after its start a controller believes what was known before: so long it needs to measure.
     private static let troubleMemory: Duration = .seconds(300)
 
@@ -74,13 +74,13 @@ extension TroubleKind {
 
 extension Conditions {
     func troubles() -> [Condition] {
-        self.draft.troubles.map { self.make($0.type, $0.status, $0.reason, $0.message) }
+        self.builder.troubles.map { self.make($0.type, $0.status, $0.reason, $0.message) }
     }
 }
 
 // MARK: Members that differ
 
-extension Draft {
+extension DecisionBuilder {
     /// What the status says of a member that differs.
     static let differingData = "its data differs from that of the others"
 
@@ -102,7 +102,7 @@ extension Draft {
     private var condemned: [MemberView] { self.view.voters.filter { self.isCondemned($0) } }
 
     /// Lets another member lead where the one that leads differs: a new one would get its data.
-    mutating func leadWithRightData() -> Turn? {
+    mutating func leadWithRightData() -> RuleResult? {
         guard let leader = self.differing.first(where: { $0.name == self.view.leader }) else { return nil }
         return self.moveLeaderAway(from: leader)
     }

@@ -2,7 +2,7 @@ internal import ClusterState
 internal import Resources
 internal import Runtimes
 
-extension Draft {
+extension DecisionBuilder {
     /// Remembers members' figures for as long as the members have places.
     mutating func followFigures() {
         let observed = self.input.observed

@@ -4,21 +4,21 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-/// What a rule does with a turn: one action, or nothing for a while. A rule that has nothing to do returns nil instead, and
-/// the next one is asked.
-struct Turn {
+/// The result of a rule that applies: one action, or a wait. A rule that does not apply returns nil, and the next one is
+/// evaluated.
+struct RuleResult {
     var action: Action?
     /// One sentence.
     var why: String
     /// When to look again.
     var requeueAfter: Duration
 
-    static let idle = Turn(
-        why: "Nothing to do: the cluster is as its spec says.", requeueAfter: Draft.steadyInterval)
+    static let idle = RuleResult(
+        why: "Nothing to do: the cluster is as its spec says.", requeueAfter: DecisionBuilder.steadyInterval)
 }
 
-/// A decision in the making: what the rules look at, and what they may change.
-package struct Draft {
+/// The input of `decide` and the decision so far. Rules read it and add to it.
+package struct DecisionBuilder {
     let input: DecisionInput
     let view: ClusterView
     var status: EtcdClusterStatus
@@ -27,7 +27,7 @@ package struct Draft {
     /// What can be restored from the backup store alone.
     var catalog: BackupCatalog
     private(set) var blocked: [BlockedAction] = []
-    private(set) var events: [EventDraft] = []
+    private(set) var events: [PendingEvent] = []
     private(set) var snapshotWrites: [EtcdSnapshot] = []
     private(set) var restoreWrites: [EtcdRestore] = []
     var troubles: [TroubleVerdict] = []
@@ -84,7 +84,7 @@ package struct Draft {
     /// Chooses an action. One that just failed, or succeeded without effect, is tried again after a pause, and the status says
     /// so. One that runs as a job, or conflicts with one, waits for that job. Meanwhile the turn is over, unless the action is
     /// `yielding`: the rules after it do not depend on it.
-    mutating func act(_ action: Action, why: String, yielding: Bool = false) -> Turn? {
+    mutating func act(_ action: Action, why: String, yielding: Bool = false) -> RuleResult? {
         if case .restart(let start, _, _) = action, let member = self.view[start.name], member.isRunning, member.isLost {
             self.block(
                 action.retryKey, "\(start.name) would not come back: \(Self.lostData)", until: "the member is replaced",
@@ -125,12 +125,12 @@ package struct Draft {
             return yielding
                 ? nil : self.wait("\(action.description) waits for \(job.action.description).", for: Self.jobInterval)
         }
-        return Turn(action: action, why: why, requeueAfter: .zero)
+        return RuleResult(action: action, why: why, requeueAfter: .zero)
     }
 
     /// Ends the turn with nothing done.
-    func wait(_ why: String, for duration: Duration = Draft.busyInterval) -> Turn {
-        Turn(why: why, requeueAfter: min(max(duration, .milliseconds(10)), Self.steadyInterval))
+    func wait(_ why: String, for duration: Duration = DecisionBuilder.busyInterval) -> RuleResult {
+        RuleResult(why: why, requeueAfter: min(max(duration, .milliseconds(10)), Self.steadyInterval))
     }
 
     /// Says in the status why something is not done. The turn goes on.
@@ -179,14 +179,14 @@ package struct Draft {
         self.operation = Operation(change: change, step: step, startedAt: self.now, intent: intent)
     }
 
-    mutating func endOperation(_ why: String) -> Turn {
+    mutating func endOperation(_ why: String) -> RuleResult {
         self.operation = nil
         return self.wait(why, for: .milliseconds(10))
     }
 
     /// - Parameter series: See ``EventDraft/series``.
     mutating func event(_ reason: String, _ message: String, _ type: Event.Kind = .normal, series: String? = nil) {
-        var event = EventDraft(type, reason, message)
+        var event = PendingEvent(type, reason, message)
         event.series = series
         self.events.append(event)
     }
