@@ -21,7 +21,7 @@ public final class S3Files: BackupFiles {
     ///   - disk: Has the files of credentials and authorities.
     /// - Throws: ``BackupError/Code/refused`` where the place cannot be one.
     public convenience init(
-        _ place: S3Place, environment: [String: String], over connection: any StoreConnection,
+        _ place: S3Location, environment: [String: String], over connection: any StoreConnection,
         disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(), readSecret: ReadSecret? = nil
     ) throws(BackupError) {
         try self.init(
@@ -31,7 +31,7 @@ public final class S3Files: BackupFiles {
     }
 
     init(
-        _ place: S3Place, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
+        _ place: S3Location, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
         clock: any WallClock, limits: StoreLimits, readSecret: ReadSecret? = nil, pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
         self.client = try StoreClient(
@@ -302,7 +302,7 @@ public final class S3Files: BackupFiles {
     }
 }
 
-extension S3Place {
+extension S3Location {
     /// The whole name in the bucket; what all of them begin with, for an empty one.
     func key(_ name: String) -> String { self.prefix.isEmpty ? name : "\(self.prefix)/\(name)" }
 }

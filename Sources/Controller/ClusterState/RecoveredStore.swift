@@ -16,14 +16,14 @@ public struct RecoveredStore: Sendable, Hashable {
         self.location = location
     }
 
-    func isAt(_ place: BackupPlace) -> Bool { self.location == Self.location(of: place) }
+    func isAt(_ place: BackupLocation) -> Bool { self.location == Self.location(of: place) }
 
     /// Whether the cluster was recovered from another store than its record named, and its spec still names that store.
     public static func isUsed(by cluster: EtcdCluster) -> Bool {
-        RecoveredStore(cluster)?.isAt(Places(cluster).backups) == true
+        RecoveredStore(cluster)?.isAt(ClusterPaths(cluster).backups) == true
     }
 
-    private static func location(of place: BackupPlace) -> String {
+    private static func location(of place: BackupLocation) -> String {
         guard case .s3(let bucket) = place, !bucket.endpoint.isEmpty else { return place.path }
         return "\(bucket.endpoint) \(place.path)"
     }
@@ -32,7 +32,7 @@ public struct RecoveredStore: Sendable, Hashable {
     /// - Parameter spool: The local directory for the WAL archive, if the store is a bucket. The default directory may be the
     ///   original cluster's store or spool.
     public static func mark(_ cluster: inout EtcdCluster, spool: String) {
-        let place = Places(cluster).backups
+        let place = ClusterPaths(cluster).backups
         cluster.metadata.annotations[self.annotation] = self.location(of: place)
         cluster.metadata.annotations[self.spoolAnnotation] = place.isInBucket ? spool : nil
     }

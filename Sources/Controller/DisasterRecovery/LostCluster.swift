@@ -18,7 +18,7 @@ package struct LostCluster: Sendable {
     /// The backup store in which a record of it was found; nil if there was none.
     var store: FoundStore?
     /// The store that its record names, if it is to use ``store`` instead.
-    var originalStore: BackupPlace?
+    var originalStore: BackupLocation?
     /// How it gets a new CA; nil if it keeps its CA.
     package var newAuthority: NewAuthority?
     /// Why it cannot be taken over; nil where it can.
@@ -51,8 +51,8 @@ package struct LostCluster: Sendable {
 
     /// Members are found again by their paths: elsewhere they would pass for lost.
     private var misplacement: String? {
-        let expected = Places(self.cluster).cluster.dataDirectory
-        guard Places.canonical(expected) != Places.canonical(self.directory) else { return nil }
+        let expected = ClusterPaths(self.cluster).cluster.dataDirectory
+        guard ClusterPaths.canonical(expected) != ClusterPaths.canonical(self.directory) else { return nil }
         return "its directory was \(expected): move \(self.directory) back there, or link it"
     }
 
@@ -176,7 +176,7 @@ extension LostCluster {
 
     /// Every place that is written for the cluster once it is taken over, as lines of the report.
     private var writtenPlaces: [String] {
-        let places = Places(self.cluster)
+        let places = ClusterPaths(self.cluster)
         let backup = self.cluster.spec.backup
         var written = [
             self.cluster.spec.runtime.hosts == nil

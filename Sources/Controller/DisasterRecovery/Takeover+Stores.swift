@@ -9,7 +9,7 @@ internal import Runtimes
 /// The backup store in which a cluster's record was found.
 struct FoundStore: Sendable, Hashable {
     /// The directory or prefix that has the record, with the settings by which it was reached.
-    var place: BackupPlace
+    var place: BackupLocation
     /// Whether a later cluster of the same name has taken the store over.
     var isSuperseded: Bool
 }
@@ -35,7 +35,7 @@ extension Takeover {
     func storedForSpecs(except known: Set<String>) -> (found: [LostCluster], searched: [String]) {
         var (found, searched) = ([LostCluster](), [String]())
         for spec in self.specs where spec.spec.backup != nil {
-            let places = Places(spec, base: absolutePath("."))
+            let places = ClusterPaths(spec, base: absolutePath("."))
             guard !known.contains(places.cluster.key) else { continue }
             do throws(BackupError) {
                 found += try self.clusters(in: places.backups, depth: 0).filter { $0.name == places.cluster.key }
@@ -49,10 +49,10 @@ extension Takeover {
 
     /// `--store s3://BUCKET/PREFIX` names no endpoint and no credentials. A spec with the same bucket supplies them, unless the
     /// environment names another endpoint.
-    private func withSpecAccess(_ store: BackupPlace) -> BackupPlace {
+    private func withSpecAccess(_ store: BackupLocation) -> BackupLocation {
         guard case .s3(let given) = store else { return store }
         for spec in self.specs {
-            guard case .s3(var place) = Places(spec, base: absolutePath(".")).backups, place.bucket == given.bucket,
+            guard case .s3(var place) = ClusterPaths(spec, base: absolutePath(".")).backups, place.bucket == given.bucket,
                 self.endpoint.isEmpty || self.haveSameEndpoint(place, given)
             else { continue }
             place.prefix = given.prefix
@@ -63,7 +63,7 @@ extension Takeover {
 
     /// A store has one cluster's snapshots, or a folder for each cluster, or one for each namespace.
     /// - Parameter depth: How many levels of folders to search.
-    private func clusters(in store: BackupPlace, depth: Int = 2) throws(BackupError) -> [LostCluster] {
+    private func clusters(in store: BackupLocation, depth: Int = 2) throws(BackupError) -> [LostCluster] {
         if case .directory(let path) = store, (try? self.disk.stat(path))?.isDirectory == false {
             return try self.cluster(inFile: path).map { [$0] } ?? []
         }
@@ -89,7 +89,7 @@ extension Takeover {
     }
 
     private func clusters(
-        in folder: String, of files: any BackupFiles, at store: BackupPlace
+        in folder: String, of files: any BackupFiles, at store: BackupLocation
     ) throws(BackupError) -> [LostCluster] {
         try RecordFile.all(in: files, folder: folder).compactMap { file in
             guard let record = try? ClusterRecord(file: file.bytes) else { return nil }
@@ -119,7 +119,7 @@ extension Takeover {
 
     /// The term of a cluster in its store, if this controller has lost the store to another; else nil. Blocks.
     func lostTerm(of cluster: EtcdCluster) -> Int64? {
-        let places = Places(cluster)
+        let places = ClusterPaths(cluster)
         guard let files = try? self.buckets.files(of: places.backups),
             let entry = (try? StoreOwners(reading: files))?[places.cluster.uid], entry.term < 1 << 60
         else { return nil }
@@ -142,9 +142,9 @@ extension Takeover {
         }
         RecoveredStore.forgetUnused(of: &lost.cluster)
         guard let found = lost.store?.place, lost.cluster.spec.backup != nil else { return lost }
-        let recorded = Places(lost.cluster).backups
+        let recorded = ClusterPaths(lost.cluster).backups
         switch (recorded, found) {
-        case (.directory(let old), .directory(let new)) where Places.canonical(old) == Places.canonical(new): return lost
+        case (.directory(let old), .directory(let new)) where ClusterPaths.canonical(old) == ClusterPaths.canonical(new): return lost
         case (.s3(let old), .s3(let new)) where old.uri == new.uri && self.haveSameEndpoint(old, new):
             // The same store. Files that were lost with the machine give way to what reached the store just now.
             let left = self.withoutMissingFiles(old)
@@ -163,7 +163,7 @@ extension Takeover {
         return lost
     }
 
-    private func spec(of place: BackupPlace) -> BackupStoreSpec {
+    private func spec(of place: BackupLocation) -> BackupStoreSpec {
         var store = BackupStoreSpec()
         switch place {
         case .directory(let path): store.directory = DirectoryStoreSpec(path: path)
@@ -184,18 +184,18 @@ extension Takeover {
     }
 
     /// Where requests for a bucket go; empty for AWS.
-    private func effectiveEndpoint(of place: S3Place) -> String {
+    private func effectiveEndpoint(of place: S3Location) -> String {
         let endpoint = place.endpoint.isEmpty ? self.endpoint : place.endpoint
         return endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint
     }
 
     /// All of AWS counts as one endpoint, since a bucket's name is unique there.
-    private func haveSameEndpoint(_ first: S3Place, _ second: S3Place) -> Bool {
+    private func haveSameEndpoint(_ first: S3Location, _ second: S3Location) -> Bool {
         Set([first, second].map(self.effectiveEndpoint).map { $0.hasSuffix(".amazonaws.com") ? "" : $0 }).count == 1
     }
 
     /// The place without the credentials file and the CA file if this machine does not have them.
-    private func withoutMissingFiles(_ place: S3Place) -> S3Place {
+    private func withoutMissingFiles(_ place: S3Location) -> S3Location {
         func existing(_ file: String?) -> String? {
             file.flatMap { file in
                 let path = file.hasPrefix("~/") ? "\(ProcessEnvironment.variable("HOME") ?? "")\(file.dropFirst())" : file
@@ -209,7 +209,7 @@ extension Takeover {
     }
 }
 
-extension BackupPlace {
+extension BackupLocation {
     /// The store for messages: its path or URI, and its endpoint if it names one.
     var label: String {
         guard case .s3(let bucket) = self, !bucket.endpoint.isEmpty else { return self.path }
@@ -218,7 +218,7 @@ extension BackupPlace {
 
     /// The store in a folder of this one.
     /// - Parameter folder: Empty, or a name that ends with `/`.
-    fileprivate func appending(_ folder: String) -> BackupPlace {
+    fileprivate func appending(_ folder: String) -> BackupLocation {
         guard !folder.isEmpty else { return self }
         switch self {
         case .directory(let path): return .directory("\(path)/\(folder.dropLast())")

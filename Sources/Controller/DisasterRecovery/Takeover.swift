@@ -15,7 +15,7 @@ package struct Takeover: Sendable {
     /// Where clusters' directories may be.
     package var directories: [String]
     /// Backup stores that may have records.
-    package var stores: [BackupPlace]
+    package var stores: [BackupLocation]
     package var keyFile: String
     /// Whether clusters get another authority where the key of theirs is lost.
     package var replacesAuthorities = false
@@ -32,7 +32,7 @@ package struct Takeover: Sendable {
     package var endpoint = ""
 
     package init(
-        directories: [String], stores: [BackupPlace], keyFile: String, replacesAuthorities: Bool = false, runtime: any Runtime,
+        directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false, runtime: any Runtime,
         buckets: any BackupStores, disk: any Disk, clock: any WallClock, names: [String] = [], specs: [EtcdCluster] = [],
         endpoint: String = ""
     ) {
@@ -64,7 +64,7 @@ package struct Takeover: Sendable {
         // A cluster that was found only in a store may have members, and a running controller, on this machine all the same.
         let unseen = stored.filter { lost in !found.contains { $0.record.uid == lost.record.uid } }
         if !unseen.isEmpty {
-            let local = try await self.besideMembers(below: unseen.map { Places($0.cluster).cluster.dataDirectory })
+            let local = try await self.besideMembers(below: unseen.map { ClusterPaths($0.cluster).cluster.dataDirectory })
             found += local.filter { lost in unseen.contains { $0.record.uid == lost.record.uid } }
         }
         guard !found.isEmpty || !stored.isEmpty else {
@@ -75,7 +75,7 @@ package struct Takeover: Sendable {
         let chosen = try LostCluster.choose(found + stored, named: self.names)
         for lost in chosen where lost.cluster.spec.runtime.hosts != nil {
             // Files on other machines are read for clusters that were asked about.
-            _ = try? await self.runtime.members(of: Places(lost.cluster).cluster)
+            _ = try? await self.runtime.members(of: ClusterPaths(lost.cluster).cluster)
         }
         return await Self.thread.run { self.obstacles(chosen.map(self.relocated)) }
     }
@@ -194,7 +194,7 @@ package struct Takeover: Sendable {
                 throw CommandError(.failed, "\(lost.name) could not be taken over: \(error)")
             }
             let store = lost.originalStore.map {
-                "; its backup store is \(Places(lost.cluster).backups.label), not \($0.label)"
+                "; its backup store is \(ClusterPaths(lost.cluster).backups.label), not \($0.label)"
             }
             remarks.append("\(lost.name) was taken over\(store ?? "")")
         }
@@ -215,7 +215,7 @@ package struct Takeover: Sendable {
         guard let namesake = try await self.namesake(of: lost, in: objects) else { return nil }
         if namesake.metadata.uid == lost.record.uid {
             // Another controller has had it or its store since, and may be gone: this one can take it back.
-            if Places(namesake).cluster.term ?? 0 < lost.record.term { return nil }
+            if ClusterPaths(namesake).cluster.term ?? 0 < lost.record.term { return nil }
             return await Self.thread.run { self.lostTerm(of: namesake) } == nil ? "this controller has it already" : nil
         }
         if namesake.hasNeverStarted { return nil }
@@ -233,7 +233,7 @@ package struct Takeover: Sendable {
         let (taken, record) = lost.taken(at: self.clock.now())
         var cluster = taken
         // First, so that from here on no other controller acts.
-        try await self.runtime.keep(record, of: Places(cluster).cluster)
+        try await self.runtime.keep(record, of: ClusterPaths(cluster).cluster)
         if let stored = lost.record.authorities {
             var authorities = try AuthorityRecord(stored: Array(stored.utf8), modRevision: 0)
             switch lost.newAuthority {

@@ -49,13 +49,13 @@ public struct LocationPolicy: Sendable {
         let state = ["kubernetes", "store", "outgoing", "fetched", "data"].map { "\(dataDirectory)/\($0)" }
         let system = ["/proc", "/sys", "/dev", "/run/secrets", "/var/run/secrets", SecretFile.root]
         self.base = dataDirectory
-        self.reserved = (state + system + privatePaths).map(Places.canonical)
+        self.reserved = (state + system + privatePaths).map(ClusterPaths.canonical)
         self.grants = grants
     }
 
     /// The locations that a cluster uses, by the field that names each.
     public func locations(of cluster: EtcdCluster) -> [(field: String, path: String)] {
-        let places = Places(cluster, base: self.base)
+        let places = ClusterPaths(cluster, base: self.base)
         var all = [("spec.backup.store.directory.path", places.backupDirectory)]
         func add(_ field: String, _ path: String?) { if let path { all.append((field, path)) } }
         if places.backups.isInBucket { add("spec.backup.store.s3.prefix", places.backups.path) }
@@ -103,7 +103,7 @@ public struct LocationPolicy: Sendable {
         guard !given.split(separator: "/").contains("..") else { return "\(from) must not contain .." }
         let path = Self.canonical(given)
         let sharers = usage.clusters.filter { $0.spec.backup?.sharedWith.contains(namespace) == true }
-        let isShared = sharers.contains { Self.isWithin(path, Self.canonical(Places($0, base: self.base).backups.path)) }
+        let isShared = sharers.contains { Self.isWithin(path, Self.canonical(ClusterPaths($0, base: self.base).backups.path)) }
         if isShared || self.isGranted(path, to: namespace) { return nil }
         let remedy = Self.remedy(path, namespace)
         if let obstacle = self.obstacle(to: path, for: namespace, usage) {
@@ -112,7 +112,7 @@ public struct LocationPolicy: Sendable {
         var own = usage.owners.filter { $0.value == namespace }.map(\.key)
         if let cluster {
             own += self.locations(of: cluster).map(\.path)
-            if case .s3(var bucket) = Places(cluster, base: self.base).backups {
+            if case .s3(var bucket) = ClusterPaths(cluster, base: self.base).backups {
                 bucket.prefix = bucket.credentialsSecret == nil ? namespace : ""
                 own.append(bucket.uri)
             }
@@ -144,6 +144,6 @@ public struct LocationPolicy: Sendable {
 
     private static func canonical(_ path: String) -> String {
         guard BucketKind(uri: path) == nil else { return path }
-        return Places.canonical(absolutePath(path, from: Places.canonical(".")))
+        return ClusterPaths.canonical(absolutePath(path, from: ClusterPaths.canonical(".")))
     }
 }

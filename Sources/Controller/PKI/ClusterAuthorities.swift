@@ -87,7 +87,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
         let now = self.clock.now()
         // Members of an adopted cluster believe its authority alone. One that ended since is followed by one of ours.
         var adopted: Authority?
-        if signs, let source = Places(cluster).adopted, source.namesAuthority,
+        if signs, let source = ClusterPaths(cluster).adopted, source.namesAuthority,
             try await self.record(of: cluster).authorities.isEmpty
         {
             adopted = try await self.authority(of: source, for: cluster)
@@ -298,7 +298,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
 
     func adoptedCredentials(of cluster: EtcdCluster) async throws(ActionError) -> ClientCredentials {
         var shown = ClientCredentials(certificate: nil, key: nil, authorities: nil)
-        guard let adopted = Places(cluster).adopted else { return shown }
+        guard let adopted = ClusterPaths(cluster).adopted else { return shown }
         if let files = adopted.client {
             shown = try await self.credentials(from: files)
         } else if let place = adopted.clientSecret {

@@ -33,7 +33,7 @@ extension ClusterAuthorities {
             let secret = try await self.secret(place.name, of: cluster, insteadOf: "spec.auth.rootPasswordFile")
             return try RootPasswords.read(secret.bytes(place.key), from: "\(auth.place) in \(cluster.metadata.namespace)")
         }
-        let path = Places(cluster).rootPasswordFile(auth) ?? ""
+        let path = ClusterPaths(cluster).rootPasswordFile(auth) ?? ""
         return try RootPasswords.read(self.bytes(of: path), from: path)
     }
 }

@@ -131,7 +131,7 @@ struct ClusterView {
             }?.name
     }
 
-    private static func strangerWords(_ probe: MemberProbe?, _ place: MemberPlace) -> String {
+    private static func strangerWords(_ probe: MemberProbe?, _ place: MemberLocation) -> String {
         let id = String(probe?.status?.header.clusterID ?? 0, radix: 16)
         return "another cluster, \(id), answers at its port, \(place.clientURL)"
     }
@@ -211,7 +211,7 @@ extension DecisionInput {
         if operation?.type == .restore { return true }
         guard self.observed.membership != nil else { return false }
         let isAddition = operation?.type == .scaleUp && operation?.member == member
-        return isAddition || Places(self.cluster).cluster.runtime != .pods
+        return isAddition || ClusterPaths(self.cluster).cluster.runtime != .pods
     }
 }
 
@@ -239,7 +239,7 @@ extension StatusResponse {
 extension ObservedMembership {
     /// The entry of the member at a place: the one with the id that the member reports, or last had. The peer URL identifies
     /// only a member that never answered, since it may change.
-    package func entry(of place: MemberPlace, response: StatusResponse?, previous: MemberStatus?) -> Member? {
+    package func entry(of place: MemberLocation, response: StatusResponse?, previous: MemberStatus?) -> Member? {
         if let id = response?.header.clusterID, id != 0, id != self.clusterID { return nil }
         let said = response.flatMap { $0.header.clusterID == self.clusterID ? $0.header.memberID : nil }
         let known = previous.flatMap { UInt64($0.id, radix: 16) }

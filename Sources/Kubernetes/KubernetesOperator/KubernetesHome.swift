@@ -55,7 +55,7 @@ package final class KubernetesHome: Sendable {
     ) async throws -> KubernetesHome {
         let (access, isInPod) = try place.kubeconfig.access(disk: disk)
         let client = KubernetesClient(HTTPKubernetesConnection(access), clock: clock)
-        let namespace = place.namespace ?? (isInPod ? access.namespace : OperatorPlace.standardNamespace)
+        let namespace = place.namespace ?? (isInPod ? access.namespace : OperatorLocation.standardNamespace)
         log.info("the state is kept in Kubernetes", metadata: ["server": "\(access.server)", "namespace": "\(namespace)"])
         while true {
             do {

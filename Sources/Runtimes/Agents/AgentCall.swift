@@ -61,10 +61,10 @@ package enum AgentCall: Codable, Sendable {
 package struct AgentRequest: Codable, Sendable {
     /// Greater than those of all controllers before; nil for one that does not lead, and only looks.
     var term: Int64?
-    var cluster: ClusterPlace?
+    var cluster: RuntimeConfiguration?
     var call: AgentCall
 
-    init(term: Int64?, cluster: ClusterPlace?, call: AgentCall) {
+    init(term: Int64?, cluster: RuntimeConfiguration?, call: AgentCall) {
         self.term = term
         self.cluster = cluster
         self.call = call
@@ -92,7 +92,7 @@ package struct MachineState: Codable, Sendable, Hashable {
 /// The answer to ``AgentCall/needsData(member:origin:)``.
 struct DataNeed: Codable, Sendable {
     var isNeeded: Bool
-    var place: MemberPlace
+    var place: MemberLocation
 }
 
 /// What is at a path; nil where nothing is.

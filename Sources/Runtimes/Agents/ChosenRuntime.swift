@@ -14,7 +14,7 @@ public struct ChosenRuntime: Runtime {
         self.pods = pods
     }
 
-    private func runtime(of cluster: ClusterPlace) throws(RuntimeError) -> any Runtime {
+    private func runtime(of cluster: RuntimeConfiguration) throws(RuntimeError) -> any Runtime {
         switch cluster.runtime {
         case .processes: return self.processes
         case .hosts: return self.hosts
@@ -31,39 +31,39 @@ public struct ChosenRuntime: Runtime {
 
     // MARK: Looking
 
-    public func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try await self.runtime(of: cluster).checkEngine(of: cluster)
     }
 
-    public func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime(of: cluster).members(of: cluster)
     }
 
-    public func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime(of: cluster).displaced(known, of: cluster)
     }
 
-    public func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] {
+    public func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] {
         try await self.runtime(of: cluster).strangers(of: cluster)
     }
 
-    public func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         try await self.runtime(of: cluster).unusedMarks(of: cluster)
     }
 
-    public func takenNames(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    public func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         try await self.runtime(of: cluster).takenNames(of: cluster)
     }
 
-    public func hosts(for cluster: ClusterPlace) async -> [Host] {
+    public func hosts(for cluster: RuntimeConfiguration) async -> [Host] {
         await (try? self.runtime(of: cluster))?.hosts(for: cluster) ?? []
     }
 
-    public func removed(of cluster: ClusterPlace) async -> RemovedListing? {
+    public func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? {
         await (try? self.runtime(of: cluster))?.removed(of: cluster)
     }
 
-    public func volumes(of cluster: ClusterPlace) async -> VolumeSight? {
+    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? {
         await (try? self.runtime(of: cluster))?.volumes(of: cluster)
     }
 
@@ -72,81 +72,81 @@ public struct ChosenRuntime: Runtime {
         try await self.processes.records(below: directories) + (try await self.hosts.records(below: directories))
     }
 
-    public func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         try await self.runtime(of: cluster).found(for: cluster)
     }
 
-    public func clientNames(of member: String, of cluster: ClusterPlace) -> [String] {
+    public func clientNames(of member: String, of cluster: RuntimeConfiguration) -> [String] {
         (try? self.runtime(of: cluster))?.clientNames(of: member, of: cluster) ?? []
     }
 
     // MARK: Acting
 
-    public func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime(of: cluster).tend(cluster)
     }
 
     public func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation {
         try await self.runtime(of: cluster).provision(member, of: cluster, on: host, security: security)
     }
 
     public func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation {
         try await self.runtime(of: cluster).takeOver(process, as: member, of: cluster)
     }
 
     public func secure(
-        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates
     ) async throws(RuntimeError) {
         try await self.runtime(of: cluster).secure(member, of: cluster, with: certificates)
     }
 
     public func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess {
         try await self.runtime(of: cluster).start(member, of: cluster, with: options)
     }
 
-    public func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) {
+    public func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
         try await self.runtime(of: cluster).stop(member, of: cluster, grace: grace)
     }
 
-    public func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         try await self.runtime(of: cluster).retire(member, of: cluster, label: label)
     }
 
-    public func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try await self.runtime(of: cluster).clearRemoved(paths, of: cluster)
     }
 
-    public func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try await self.runtime(of: cluster).deleteData(of: cluster)
     }
 
-    public func release(_ cluster: ClusterPlace) async throws(RuntimeError) {
+    public func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {
         // A runtime that this controller does not have holds nothing for it.
         try await (try? self.runtime(of: cluster))?.release(cluster)
     }
 
-    public func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord? {
+    public func completed(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async -> ClusterRecord? {
         await (try? self.runtime(of: cluster))?.completed(record.managedByThisProcess, of: cluster)
     }
 
-    public func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try await self.runtime(of: cluster).keep(record, of: cluster)
     }
 
     public func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? {
         try await self.runtime(of: cluster).needsData(member, of: cluster, from: origin)
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {
         try await self.runtime(of: cluster).fill(member, of: cluster, from: origin, with: directory, report: report)
     }

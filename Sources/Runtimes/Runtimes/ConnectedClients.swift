@@ -21,7 +21,7 @@ public enum ConnectedClients {
 
 extension ProcessRuntime {
     /// Says who is connected to processes that were found, where the cluster's controller wants to know.
-    func addClients(to found: inout [FoundProcess], for cluster: ClusterPlace) throws(RuntimeError) {
+    func addClients(to found: inout [FoundProcess], for cluster: RuntimeConfiguration) throws(RuntimeError) {
         guard cluster.wantsClients == true, !found.isEmpty else { return }
         let (table, programs) = (ConnectionTable.current, try Self.ownSockets())
         for index in found.indices {
@@ -37,7 +37,7 @@ extension ProcessRuntime {
     }
 
     /// The same for members of ours.
-    func withClients(_ members: [MemberProcess], of cluster: ClusterPlace) throws(RuntimeError) -> [MemberProcess] {
+    func withClients(_ members: [MemberProcess], of cluster: RuntimeConfiguration) throws(RuntimeError) -> [MemberProcess] {
         guard cluster.wantsClients == true, members.contains(where: { $0.pid != nil }) else { return members }
         let (table, programs) = (ConnectionTable.current, try Self.ownSockets())
         return members.map { member in

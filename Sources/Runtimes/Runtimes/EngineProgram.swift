@@ -120,7 +120,7 @@ extension EngineChoice {
 }
 
 extension ProcessRuntime {
-    public func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         let places = try self.allPlaces(of: cluster)
         let engine = try await self.engine(for: cluster.engine)
         guard engine.type == .etcd, engine.isAtLeast(3, 6) else { return }

@@ -5,7 +5,7 @@ internal import Domain
 ///
 /// - Parameter taken: What a member that was taken over keeps. Where a flag is there twice, etcd goes by the last.
 func etcdArguments(
-    _ place: MemberPlace, _ options: StartOptions, _ engine: EngineProgram, in directory: MemberDirectory,
+    _ place: MemberLocation, _ options: StartOptions, _ engine: EngineProgram, in directory: MemberDirectory,
     at doors: MemberDoors? = nil, as taken: TakenMember? = nil
 ) -> [String] {
     // etcd takes both on one port.

@@ -11,7 +11,7 @@ struct MemberRecord: Codable, Hashable, Sendable {
     /// RFC 3339.
     var created: String
     /// Nil in an older place, which has no mark.
-    var owner: PlaceOwner?
+    var owner: DirectoryOwner?
     /// The engine's version when it was last started.
     var engineVersion: String?
     /// Whether data was ever seen here. If so and there is none now, it is lost.
@@ -30,16 +30,16 @@ struct MemberRecord: Codable, Hashable, Sendable {
     var taken: TakenMember?
 
     struct Start: Codable, Hashable, Sendable {
-        var cluster: ClusterPlace
+        var cluster: RuntimeConfiguration
         var options: StartOptions
     }
 
-    func place(in directory: MemberDirectory) -> MemberPlace {
+    func place(in directory: MemberDirectory) -> MemberLocation {
         if let taken = self.taken { return taken.place(of: self.name, self.security, in: directory) }
         let host = self.host.contains(":") ? "[\(self.host)]" : self.host
         let clientScheme = self.security.map { $0.clients == .clearText ? "http" : "https" } ?? "http"
         let peerScheme = self.security?.servesPeers == true ? "https" : "http"
-        return MemberPlace(
+        return MemberLocation(
             name: self.name, clientURL: "\(clientScheme)://\(host):\(self.clientPort)",
             peerURL: "\(peerScheme)://\(host):\(self.peerPort)", dataDirectory: directory.data)
     }
@@ -133,7 +133,7 @@ struct MemberDirectory: Hashable, Sendable {
     }
 }
 
-extension ClusterPlace {
+extension RuntimeConfiguration {
     /// The cluster's directory in its normal form, as command lines are compared with it.
     func directory() throws(RuntimeError) -> String {
         guard self.dataDirectory.hasPrefix("/") else {

@@ -1,7 +1,7 @@
 internal import Platform
 
-/// The mark of a place: the cluster that owns it. No other cluster counts, starts, stops or removes it.
-struct PlaceOwner: Codable, Hashable, Sendable {
+/// The ownership mark in a member's directory. No other cluster counts, starts, stops or removes that member.
+struct DirectoryOwner: Codable, Hashable, Sendable {
     /// Nil once the cluster was deleted and its data kept: the next cluster of that name takes it over.
     var uid: String?
     /// `default/orders`
@@ -17,11 +17,11 @@ enum Claim: Hashable, Sendable {
     case foreign(String)
 }
 
-extension ClusterPlace {
+extension RuntimeConfiguration {
     /// `default/orders`
     public var key: String { "\(self.namespace)/\(self.name)" }
 
-    var owner: PlaceOwner { PlaceOwner(uid: self.uid, cluster: self.key) }
+    var owner: DirectoryOwner { DirectoryOwner(uid: self.uid, cluster: self.key) }
 
     /// Whether a member may be this cluster's by its name: `orders-3`.
     func names(_ member: String) -> Bool {
@@ -74,7 +74,7 @@ extension MemberRecord {
 
 extension ProcessRuntime {
     /// The record of a member's place; nil where there is no place. Refuses another's, and changes nothing.
-    func look(at directory: MemberDirectory, of cluster: ClusterPlace) throws(RuntimeError) -> MemberRecord? {
+    func look(at directory: MemberDirectory, of cluster: RuntimeConfiguration) throws(RuntimeError) -> MemberRecord? {
         guard let record = try directory.record(on: self.disk) else { return nil }
         guard case .foreign(let whose) = try self.claim(of: cluster, on: record, in: directory) else { return record }
         throw RuntimeError(.refused, "\(directory.path) \(whose)")
@@ -82,7 +82,7 @@ extension ProcessRuntime {
 
     /// The record of a member's place, marked as this cluster's; nil where there is no place. Refuses another's, and a
     /// controller from which another took the cluster over.
-    func record(in directory: MemberDirectory, of cluster: ClusterPlace) throws(RuntimeError) -> MemberRecord? {
+    func record(in directory: MemberDirectory, of cluster: RuntimeConfiguration) throws(RuntimeError) -> MemberRecord? {
         try self.requireTerm(of: cluster)
         guard let record = try directory.record(on: self.disk) else { return nil }
         if let own = try self.own(record, in: directory, of: cluster) { return own }
@@ -92,7 +92,7 @@ extension ProcessRuntime {
 
     /// A record that was read, marked if it was not yet; nil when the place is another cluster's.
     func own(
-        _ record: MemberRecord, in directory: MemberDirectory, of cluster: ClusterPlace
+        _ record: MemberRecord, in directory: MemberDirectory, of cluster: RuntimeConfiguration
     ) throws(RuntimeError) -> MemberRecord? {
         switch try self.claim(of: cluster, on: record, in: directory) {
         case .owned: return record
@@ -106,7 +106,7 @@ extension ProcessRuntime {
     }
 
     func claim(
-        of cluster: ClusterPlace, on record: MemberRecord, in directory: MemberDirectory
+        of cluster: RuntimeConfiguration, on record: MemberRecord, in directory: MemberDirectory
     ) throws(RuntimeError) -> Claim {
         try cluster.claim(on: record) { () throws(RuntimeError) in
             guard try directory.dataState(ran: record.ran, on: self.disk) == .present else { return .empty }
@@ -115,7 +115,7 @@ extension ProcessRuntime {
     }
 
     /// Refuses a path that is not in the place of a member of this cluster, or in what was moved aside of one.
-    public func requireOwn(_ path: String, of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func requireOwn(_ path: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         let base = try cluster.directory()
         let parts = path.dropFirst(base.utf8.count).split(separator: "/")
         guard path.hasPrefix(base + "/"), !parts.contains(".."), let first = parts.first else {
@@ -130,7 +130,7 @@ extension ProcessRuntime {
         }
     }
 
-    public func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] {
+    public func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] {
         var strangers: [String] = []
         for (directory, record) in try self.allPlaces(of: cluster) where cluster.names(record.name) {
             guard case .foreign(let whose) = try self.claim(of: cluster, on: record, in: directory) else { continue }
@@ -139,13 +139,13 @@ extension ProcessRuntime {
         return strangers
     }
 
-    public func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         let now = self.clock.now()
         let records = try self.allPlaces(of: cluster).map { $0.record }.filter { $0.owner?.cluster == cluster.key }
         return Set(records.compactMap { $0.unusedMark(now: now) }).subtracting([cluster.uid])
     }
 
-    public func release(_ cluster: ClusterPlace) async throws(RuntimeError) {
+    public func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try self.requireTerm(of: cluster)
         for (directory, record) in try self.allPlaces(of: cluster) where record.owner == cluster.owner {
             let lock = try await self.lock(directory)

@@ -3,8 +3,8 @@ internal import Platform
 
 extension ProcessRuntime {
     public func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation {
         let directory = try cluster.memberDirectory(member)
         let deadline = self.clock.uptime() + .seconds(10)
         while true {
@@ -28,7 +28,7 @@ extension ProcessRuntime {
     }
 
     private func makePlace(
-        for member: String, in directory: MemberDirectory, of cluster: ClusterPlace, _ security: MemberSecurity?
+        for member: String, in directory: MemberDirectory, of cluster: RuntimeConfiguration, _ security: MemberSecurity?
     ) throws(RuntimeError) -> MemberRecord {
         guard try self.processes(on: [directory.data]).isEmpty else {
             throw RuntimeError(.refused, "a process runs on \(directory.data), which is not a member's place")
@@ -68,7 +68,7 @@ extension ProcessRuntime {
 
     /// A member that was adopted in place and moved aside by the last restore, and whose addresses no member has now. Its
     /// clients know those addresses, so the restored cluster must have them.
-    private func adoptedPredecessor(of member: String, in cluster: ClusterPlace) throws(RuntimeError) -> MemberRecord? {
+    private func adoptedPredecessor(of member: String, in cluster: RuntimeConfiguration) throws(RuntimeError) -> MemberRecord? {
         guard let label = cluster.restoreLabel else { return nil }
         let present = try self.allPlaces(of: cluster).compactMap { try? $0.directory.record(on: self.disk) }
         let former = try self.listRemoved(of: cluster).data.filter { $0.label == label }
@@ -78,7 +78,7 @@ extension ProcessRuntime {
     }
 
     public func secure(
-        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates
     ) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         guard try self.record(in: directory, of: cluster) != nil else {
@@ -107,7 +107,7 @@ extension ProcessRuntime {
         try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
-    public func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         let directory = try cluster.memberDirectory(member)
         guard try RuntimeError.onDisk({ () throws(DiskError) in try self.disk.stat(directory.path) }) != nil else { return nil }
         _ = try self.record(in: directory, of: cluster)
@@ -126,7 +126,7 @@ extension ProcessRuntime {
 
     /// Renames a member's directory into `removed`, under a name that ends with the time.
     private func moveAside(
-        _ directory: MemberDirectory, name: String, of cluster: ClusterPlace
+        _ directory: MemberDirectory, name: String, of cluster: RuntimeConfiguration
     ) throws(RuntimeError) -> String {
         let removed = try cluster.removedDirectory()
         let time = self.clock.now().description.filter { $0 != "-" && $0 != ":" }
@@ -146,7 +146,7 @@ extension ProcessRuntime {
         }
     }
 
-    public func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try self.requireTerm(of: cluster)
         let members = try await self.members(of: cluster)
         if let running = members.first(where: { $0.pid != nil }) {
@@ -168,7 +168,7 @@ extension ProcessRuntime {
     }
 
     /// What was moved aside of this cluster.
-    private func movedAside(of cluster: ClusterPlace) throws(RuntimeError) -> [String] {
+    private func movedAside(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [String] {
         let removed = try cluster.removedDirectory()
         let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed)
@@ -216,7 +216,7 @@ extension ProcessRuntime {
     // MARK: - Data that others write
 
     public func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {
@@ -228,7 +228,7 @@ extension ProcessRuntime {
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with written: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with written: String, report: RestoredData
     ) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {
@@ -257,7 +257,7 @@ extension ProcessRuntime {
     }
 
     /// Whether a member has data of this origin, so that there is nothing to fill.
-    public func holds(_ origin: DataOrigin, _ member: String, of cluster: ClusterPlace) async throws(RuntimeError) -> Bool {
+    public func holds(_ origin: DataOrigin, _ member: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Bool {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.look(at: directory, of: cluster) else { return false }
         return try self.holds(origin, directory, record)

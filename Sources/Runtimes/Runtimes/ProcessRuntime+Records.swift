@@ -2,7 +2,7 @@ internal import Platform
 
 /// The record beside a cluster's members, by which a new controller takes it over from one that was lost.
 extension ProcessRuntime {
-    public func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         let directory = try cluster.directory()
         let found = try self.clusterRecord(in: directory)
         if found == record { return }
@@ -42,19 +42,19 @@ extension ProcessRuntime {
     }
 
     /// Refuses a controller from which another took the cluster over.
-    func requireTerm(of cluster: ClusterPlace) throws(RuntimeError) {
+    func requireTerm(of cluster: RuntimeConfiguration) throws(RuntimeError) {
         try self.refuseLaterTerm(try self.clusterRecord(in: cluster.directory()), than: cluster)
     }
 
     /// The term in which the cluster is now; nil where nobody took it over.
-    func term(of cluster: ClusterPlace) throws(RuntimeError) -> Int64? {
+    func term(of cluster: RuntimeConfiguration) throws(RuntimeError) -> Int64? {
         guard let found = try self.clusterRecord(in: cluster.directory()), found.uid == cluster.uid, found.term > 0
         else { return cluster.term }
         return found.term
     }
 
     /// Nothing of a cluster that was deleted can be taken over.
-    func removeRecord(of cluster: ClusterPlace) throws(RuntimeError) {
+    func removeRecord(of cluster: RuntimeConfiguration) throws(RuntimeError) {
         let directory = try cluster.directory()
         guard try self.clusterRecord(in: directory)?.uid == cluster.uid else { return }
         try RuntimeError.onDisk { () throws(DiskError) in
@@ -63,7 +63,7 @@ extension ProcessRuntime {
         }
     }
 
-    private func refuseLaterTerm(_ found: ClusterRecord?, than cluster: ClusterPlace) throws(RuntimeError) {
+    private func refuseLaterTerm(_ found: ClusterRecord?, than cluster: RuntimeConfiguration) throws(RuntimeError) {
         guard let found, found.uid == cluster.uid, found.term > cluster.term ?? 0 else { return }
         let time = Timestamp(seconds: found.term / 1_000_000)
         throw RuntimeError(

@@ -6,7 +6,7 @@ internal import Platform
 // directory, so that its process is found by it as every other is, and the next start is like every start.
 
 extension ProcessRuntime {
-    public func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         var found: [FoundProcess] = []
         for pid in try ProcessTable.all() {
             if let process = try await self.look(at: pid, for: cluster)?.process { found.append(process) }
@@ -17,8 +17,8 @@ extension ProcessRuntime {
     }
 
     /// Native members of this cluster that a unit runs by now, as after a release. Those of etcd are found like all others.
-    private func membersUnderUnits(of cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
-        var (found, place): ([FoundProcess], ClusterPlace) = ([], cluster)
+    private func membersUnderUnits(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
+        var (found, place): ([FoundProcess], RuntimeConfiguration) = ([], cluster)
         place.wantsClients = nil
         for member in try await self.members(of: place) where member.engine == .native {
             guard let pid = member.pid, case .unit(let unit)? = try await self.restarter(of: pid, isPlaced: true) else {
@@ -38,7 +38,7 @@ extension ProcessRuntime {
 
     /// Nil for what is no etcd, or in somebody's care.
     private func look(
-        at pid: Int32, for cluster: ClusterPlace
+        at pid: Int32, for cluster: RuntimeConfiguration
     ) async throws(RuntimeError) -> (process: FoundProcess, command: FoundCommand)? {
         guard let command = try FoundCommand(pid), try ProcessTable.startTicks(of: pid) != nil,
             // In another network its addresses mean something else: it is of another machine, or of a container.
@@ -70,7 +70,7 @@ extension ProcessRuntime {
 
     /// Whether a data directory is in the place of a member, whichever cluster it is of, or a place points to it. What a
     /// deleted cluster left is in nobody's care.
-    private func isPlaced(_ data: String, _ port: Int?, for cluster: ClusterPlace) throws(RuntimeError) -> Bool {
+    private func isPlaced(_ data: String, _ port: Int?, for cluster: RuntimeConfiguration) throws(RuntimeError) -> Bool {
         var places = try self.allPlaces(of: cluster).map(\.directory)
         if let port, let place = try self.registry?.place(at: port) { places.append(place) }
         for place in places where linkTarget(place.data) == data {
@@ -141,8 +141,8 @@ extension ProcessRuntime {
     // MARK: Taking over
 
     public func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation {
         let directory = try cluster.memberDirectory(member)
         let found = try await self.look(at: process.pid, for: cluster)
         // One that was released has its place still, and may run under a unit by now.
@@ -208,7 +208,7 @@ extension MemberRecord {
     fileprivate var isKept: Bool { self.owner.map { $0.uid != nil } ?? true }
 
     /// Its place, if it is that of this very process.
-    fileprivate func place(in directory: MemberDirectory, of process: FoundProcess) throws(RuntimeError) -> MemberPlace {
+    fileprivate func place(in directory: MemberDirectory, of process: FoundProcess) throws(RuntimeError) -> MemberLocation {
         guard self.taken?.dataDirectory == process.dataDirectory else {
             throw RuntimeError(.refused, "\(self.name) has a place already: \(process.name) needs another name")
         }

@@ -102,7 +102,7 @@ public actor ProcessRuntime: Runtime {
 
     // MARK: - Looking
 
-    public func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         var places: [(MemberDirectory, MemberRecord)] = []
         for (directory, record) in try self.allPlaces(of: cluster) {
             if case .foreign = try self.claim(of: cluster, on: record, in: directory) { continue }
@@ -111,7 +111,7 @@ public actor ProcessRuntime: Runtime {
         return try self.withClients(self.compare(self.inspect(places), with: cluster.engine), of: cluster)
     }
 
-    public func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try self.requireTerm(of: cluster)
         var places: [(MemberDirectory, MemberRecord)] = []
         for (directory, record) in try self.allPlaces(of: cluster) {
@@ -130,7 +130,7 @@ public actor ProcessRuntime: Runtime {
         return try self.withClients(self.compare(members, with: cluster.engine), of: cluster)
     }
 
-    public func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         let found = try self.table.scan(for: Set(known.map(\.dataDirectory)))
         return known.compactMap { place in
             found[place.dataDirectory]?.first.map { process in
@@ -152,7 +152,7 @@ public actor ProcessRuntime: Runtime {
     }
 
     /// Every place in a cluster's directory, whosever it is.
-    func allPlaces(of cluster: ClusterPlace) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
+    func allPlaces(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
         let path = try cluster.directory()
         let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(path) == nil ? [] : self.disk.list(path)
@@ -249,7 +249,7 @@ public actor ProcessRuntime: Runtime {
     }
 
     public func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess {
         let directory = try cluster.memberDirectory(member)
         _ = try self.allPlaces(of: cluster)
@@ -346,7 +346,7 @@ public actor ProcessRuntime: Runtime {
         }
     }
 
-    public func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) {
+    public func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         let record = try self.record(in: directory, of: cluster)
         let processes = try self.table.scan(for: [directory.data])[directory.data] ?? []

@@ -34,21 +34,21 @@ public struct RemovedListing: Sendable, Hashable, Codable {
 }
 
 extension RuntimeReader {
-    public func removed(of cluster: ClusterPlace) async -> RemovedListing? { nil }
+    public func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { nil }
 }
 
 extension Runtime {
-    public func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         throw RuntimeError(.refused, "what was moved aside cannot be deleted from here")
     }
 }
 
 extension ProcessRuntime {
-    public func removed(of cluster: ClusterPlace) async -> RemovedListing? {
+    public func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? {
         try? self.listRemoved(of: cluster)
     }
 
-    func listRemoved(of cluster: ClusterPlace) throws(RuntimeError) -> RemovedListing {
+    func listRemoved(of cluster: RuntimeConfiguration) throws(RuntimeError) -> RemovedListing {
         let removed = try cluster.removedDirectory()
         let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed).sorted()
@@ -75,7 +75,7 @@ extension ProcessRuntime {
 
     /// Nil for what is not known to be of a member of this cluster, or not when it was moved.
     private func look(
-        atRemoved directory: MemberDirectory, _ name: String, of cluster: ClusterPlace
+        atRemoved directory: MemberDirectory, _ name: String, of cluster: RuntimeConfiguration
     ) throws(RuntimeError) -> RemovedData? {
         guard let record = try? directory.record(on: self.disk), let parts = RemovedName(name, of: record.name) else {
             return nil
@@ -86,7 +86,7 @@ extension ProcessRuntime {
             path: directory.path, member: record.name, label: parts.label, movedAt: parts.movedAt, bytes: bytes)
     }
 
-    public func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         try self.requireTerm(of: cluster)
         let own = Set(try self.listRemoved(of: cluster).data.map(\.path))
         let wanted = paths.filter(own.contains)

@@ -6,39 +6,39 @@ public import Platform
 public protocol RuntimeReader: Sendable {
     /// Fails, as a start would, if the machine has no program for the cluster's engine, or if that cannot take over a
     /// member's data. Starts nothing.
-    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError)
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError)
 
     /// The members that have a place in this cluster, sorted by name. A place of another cluster is left out, wherever it is.
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess]
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
 
     /// Members that still run though their places are gone with their directories: their data is lost.
     /// - Parameter known: The places of members that ran when they were last seen.
-    func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess]
+    func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
 
     /// Places that have the name of a member of this cluster and are not known to be its own: a sentence each.
-    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String]
+    func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String]
 
     /// The uids, other than the cluster's own, that mark places of its name and under which no member was ever started there.
     /// If no cluster has such a uid either, it was given to one that was only planned, by an earlier version.
-    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String>
+    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String>
 
     /// Names that no new member may get, beside those of the members that are there: in pods each is used once.
-    func takenNames(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String>
+    func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String>
 
     /// The machines that a cluster's members can be placed on; none where all are processes of this machine.
-    func hosts(for cluster: ClusterPlace) async -> [Host]
+    func hosts(for cluster: RuntimeConfiguration) async -> [Host]
 
     /// What was moved aside of this cluster's members, and is still there; nil where that is not known.
-    func removed(of cluster: ClusterPlace) async -> RemovedListing?
+    func removed(of cluster: RuntimeConfiguration) async -> RemovedListing?
 
     /// What is known of the volumes that members' data is on; nil where it is on directories, or not known.
-    func volumes(of cluster: ClusterPlace) async -> VolumeSight?
+    func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight?
 
     /// What is kept beside the members of any cluster, in directories that the machine knows of or that are named here.
     func records(below directories: [String]) async throws(RuntimeError) -> [KeptRecord]
 
     /// Members of etcd that run where this cluster's members would, and are in nobody's care; sorted by machine and pid.
-    func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess]
+    func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess]
 }
 
 /// Where members run. It provisions, starts, stops and lists members, but does not decide how many there should be.
@@ -47,7 +47,7 @@ public protocol RuntimeReader: Sendable {
 public protocol Runtime: RuntimeReader {
     /// Looks at the members as ``RuntimeReader/members(of:)`` does, and keeps their places in order: marks those that have no
     /// mark yet, notes that there is data, and renews what the machine forgets.
-    func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess]
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
 
     /// Gives a member a directory and two ports that no other member of any cluster on its machine has, and remembers
     /// them on disk. The same answer when it has a place already.
@@ -55,86 +55,86 @@ public protocol Runtime: RuntimeReader {
     ///   - host: The machine, by its name; nil for this one.
     ///   - security: How it will be started first: its URLs follow from that.
     func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation
 
     /// Names by which clients reach a member, beside that in its URL: its certificate has them too.
-    func clientNames(of member: String, of cluster: ClusterPlace) -> [String]
+    func clientNames(of member: String, of cluster: RuntimeConfiguration) -> [String]
 
     /// Gives a member certificates, each file whole, in place of those it has. If it runs, it uses them for new connections,
     /// but for the authorities, which a start names.
-    func secure(_ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates) async throws(RuntimeError)
+    func secure(_ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) async throws(RuntimeError)
 
     /// Starts a member's process, detached, so that it outlives the controller. Nothing when it runs already.
     func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess
 
     /// Ends a member's process: an orderly stop, then, after `grace`, a kill. Returns when it is gone.
-    func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError)
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError)
 
     /// Moves a stopped member's data and place aside, under the cluster's `removed/` directory, and frees its ports.
     /// Returns the new path, nil when there was nothing. Refuses while the process runs.
-    func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String?
+    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
 
     /// Deletes data that was moved aside, by the paths that ``RuntimeReader/removed(of:)`` tells.
-    func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError)
+    func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) async throws(RuntimeError)
 
     /// Deletes all data of a cluster whose members are all stopped. Only for a deletion policy that says so.
-    func deleteData(of cluster: ClusterPlace) async throws(RuntimeError)
+    func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError)
 
     /// Leaves the data of a deleted cluster to the next one of its name.
-    func release(_ cluster: ClusterPlace) async throws(RuntimeError)
+    func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError)
 
     /// The record with what only the place of its members knows; nil while that cannot be told.
-    func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord?
+    func completed(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async -> ClusterRecord?
 
     /// Keeps beside the members what a controller needs that lost its own memory. Refuses where a later term has the cluster.
-    func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError)
+    func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError)
 
     /// Asks where a stopped member's data is to be written, before ``fill(_:of:from:with:report:)``. Nil when it has data of
     /// this origin already. The member must have a place, and no other data.
     /// - Parameter origin: What the data is made from.
     func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish?
 
     /// Gives a stopped member the data directory that was written where ``needsData(_:of:from:)`` said. It is put in place
     /// whole, and is gone from where it was.
     /// - Parameter report: Is kept with the member; see ``MemberProcess/origin``.
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError)
 
     /// Makes a process that ``RuntimeReader/found(for:)`` told of a member of this cluster. It runs on, with its data where it
     /// is; its next start is ours. Refuses while something else would start it again.
     func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation
 }
 
 extension RuntimeReader {
-    public func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] { [] }
-    public func takenNames(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> { [] }
-    public func hosts(for cluster: ClusterPlace) async -> [Host] { [] }
-    public func volumes(of cluster: ClusterPlace) async -> VolumeSight? { nil }
+    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
+    public func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
+    public func hosts(for cluster: RuntimeConfiguration) async -> [Host] { [] }
+    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? { nil }
     public func records(below directories: [String]) async throws(RuntimeError) -> [KeptRecord] { [] }
-    public func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] { [] }
+    public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] { [] }
 }
 
 extension Runtime {
-    public func clientNames(of member: String, of cluster: ClusterPlace) -> [String] { [] }
-    public func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord? { record }
-    public func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError) {}
+    public func clientNames(of member: String, of cluster: RuntimeConfiguration) -> [String] { [] }
+    public func completed(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async -> ClusterRecord? { record }
+    public func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
 
     public func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation {
         throw RuntimeError(.refused, "\(process.name) cannot be taken over in place: members of \(cluster.name) run elsewhere")
     }
 
     /// A place on this machine for a member that speaks clear text.
-    public func provision(_ member: String, of cluster: ClusterPlace) async throws(RuntimeError) -> MemberPlace {
+    public func provision(_ member: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> MemberLocation {
         try await self.provision(member, of: cluster, on: nil, security: nil)
     }
 }
@@ -142,11 +142,11 @@ extension Runtime {
 /// Data that a member is to get.
 public struct DataWish: Sendable, Hashable {
     /// Where the member is reached: its data names its peer URL.
-    public var place: MemberPlace
+    public var place: MemberLocation
     /// Where on this machine the data directory is to be written: an absolute path that is not used yet.
     public var directory: String
 
-    public init(place: MemberPlace, directory: String) {
+    public init(place: MemberLocation, directory: String) {
         self.place = place
         self.directory = directory
     }
@@ -165,8 +165,8 @@ public struct DataOrigin: Sendable, Hashable, Codable {
     }
 }
 
-/// A cluster as its runtime sees it.
-public struct ClusterPlace: Sendable, Hashable, Codable {
+/// What a runtime needs to know about a cluster: its identity, directories, engine and where members run.
+public struct RuntimeConfiguration: Sendable, Hashable, Codable {
     public var name: String
     public var namespace = "default"
     /// The mark of its places.
@@ -189,7 +189,7 @@ public struct ClusterPlace: Sendable, Hashable, Codable {
     /// of earlier versions, which read this, goes by ``runtime``.
     public var usesHosts = false
     /// What the pods of members are like; nil where they are in none.
-    public var pods: PodPlace?
+    public var pods: PodConfiguration?
     /// Nil for any free ports.
     public var ports: MemberPorts?
     public var engine: EngineChoice
@@ -219,8 +219,8 @@ public struct EngineChoice: Sendable, Hashable, Codable {
     }
 }
 
-/// A member's directory and URLs.
-public struct MemberPlace: Sendable, Hashable, Codable {
+/// A member's data directory, host and URLs.
+public struct MemberLocation: Sendable, Hashable, Codable {
     public var name: String
     /// `http://127.0.0.1:40001`; `https` where the member speaks TLS.
     public var clientURL: String
@@ -247,7 +247,7 @@ public struct MemberPlace: Sendable, Hashable, Codable {
 
 /// A member's place, and what runs there.
 public struct MemberProcess: Sendable, Hashable, Codable {
-    public var place: MemberPlace
+    public var place: MemberLocation
     /// Nil when it does not run.
     public var pid: Int32?
     public var startedAt: Timestamp?
@@ -294,7 +294,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     }
 
     public init(
-        place: MemberPlace, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String? = nil,
+        place: MemberLocation, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String? = nil,
         tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil,
         certificates: MemberCertificates.Mark? = nil
     ) {

@@ -55,10 +55,10 @@ struct TakenMember: Codable, Hashable, Sendable {
             listenPeers: join(self.peers(self.listenPeerURLs, security)))
     }
 
-    func place(of name: String, _ security: MemberSecurity?, in directory: MemberDirectory) -> MemberPlace {
+    func place(of name: String, _ security: MemberSecurity?, in directory: MemberDirectory) -> MemberLocation {
         let clients = self.clients(self.clientURLs, security)
         let scheme = (security?.clients ?? .clearText) == .clearText ? "http://" : "https://"
-        return MemberPlace(
+        return MemberLocation(
             name: name, clientURL: clients.first { $0.hasPrefix(scheme) } ?? clients.first ?? "",
             peerURL: self.peers(self.peerURLs, security).first ?? "", dataDirectory: directory.data)
     }

@@ -83,7 +83,7 @@ final class BucketFiles: BackupFiles, BackupStores {
     func freeBytes() -> Int64? { nil }
     func sweep() throws(BackupError) {}
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         guard uri == self.uri || uri.hasPrefix("\(self.uri)/") else {

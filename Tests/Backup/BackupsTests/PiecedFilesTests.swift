@@ -365,7 +365,7 @@ import Testing
 private struct OneStore: BackupStores {
     let all: any BackupFiles
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.all }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.all }
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (self.all, String(uri.dropFirst(self.all.uri.count + 1)))
     }

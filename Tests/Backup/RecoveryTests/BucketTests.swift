@@ -158,7 +158,7 @@ private final class DirectoryBucket: BackupFiles, BackupStores {
     func freeBytes() -> Int64? { nil }
     func sweep() throws(BackupError) {}
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self }
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (self, String(uri.dropFirst(self.uri.count + 1)))
     }

@@ -87,7 +87,7 @@ final class Line: BackupFiles, @unchecked Sendable {
 struct OnlyStore: BackupStores {
     let only: any BackupFiles
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.only }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.only }
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (self.only, String(uri.dropFirst(self.only.uri.utf8.count + 1)))
     }

@@ -215,7 +215,7 @@ import WriteAheadLog
 private struct OneStore: BackupStores {
     var files: MemoryFiles
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.files }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.files }
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (self.files, String(uri.dropFirst(self.files.uri.count + 1)))
     }

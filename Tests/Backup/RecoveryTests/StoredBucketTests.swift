@@ -34,7 +34,7 @@ import WALArchive
 private struct MemoryBucket: BackupStores {
     let memory = MemoryFiles(uri: "s3://backups")
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { PiecedFiles(self.memory) }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { PiecedFiles(self.memory) }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (PiecedFiles(self.memory), String(uri.dropFirst("s3://backups/".count)))

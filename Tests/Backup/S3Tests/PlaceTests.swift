@@ -7,9 +7,9 @@ import Testing
 @Suite struct PlaceTests {
     private func address(
         _ endpoint: String, bucket: String = "bucket", prefix: String = "", region: String = "eu-west-1",
-        _ addressing: S3Place.Addressing? = nil, environment: [String: String] = [:]
+        _ addressing: S3Location.Addressing? = nil, environment: [String: String] = [:]
     ) throws(BackupError) -> String {
-        let place = S3Place(endpoint: endpoint, bucket: bucket, prefix: prefix, addressing: addressing)
+        let place = S3Location(endpoint: endpoint, bucket: bucket, prefix: prefix, addressing: addressing)
         let address = try StoreAddress(of: place, region: region, environment: environment)
         return "\(address.scheme)://\(address.host)\(address.path("a b"))"
     }

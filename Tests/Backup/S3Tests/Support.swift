@@ -9,9 +9,9 @@ extension StrictStore {
     /// A client of this store. It never sleeps: what it would wait is added to `waits`.
     func files(
         prefix: String = "backups/etcd", environment: [String: String]? = nil, disk: any Disk = SimulatedDisk(seed: 1),
-        place change: (inout S3Place) -> Void = { _ in }, waits: Waits = Waits(), secret: [String: String]? = nil
+        place change: (inout S3Location) -> Void = { _ in }, waits: Waits = Waits(), secret: [String: String]? = nil
     ) throws -> S3Files {
-        var place = S3Place(endpoint: self.endpoint, bucket: "bucket", prefix: prefix)
+        var place = S3Location(endpoint: self.endpoint, bucket: "bucket", prefix: prefix)
         change(&place)
         if secret != nil { place.credentialsSecret = SecretName(namespace: "shop", name: "keys") }
         let environment = environment ?? ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "testsecret"]

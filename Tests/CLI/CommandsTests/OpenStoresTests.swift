@@ -17,7 +17,7 @@ struct OpenStoresTests {
     func clients() throws {
         let opened = Opened()
         let stores = Self.stores(opened)
-        let place = BackupPlace.s3(S3Place(bucket: "etcd", prefix: "a"))
+        let place = BackupLocation.s3(S3Location(bucket: "etcd", prefix: "a"))
         for _ in 0..<3 { #expect(try stores.files(of: place).uri == "s3://etcd/a") }
         _ = try stores.files(at: "s3://etcd/a/x.snapshot")
         #expect(opened.places.withLock { $0 } == [place])
@@ -27,7 +27,7 @@ struct OpenStoresTests {
     func addresses() throws {
         let opened = Opened()
         let stores = Self.stores(opened)
-        let place = S3Place(endpoint: "http://127.0.0.1:9000", bucket: "etcd", prefix: "a/b")
+        let place = S3Location(endpoint: "http://127.0.0.1:9000", bucket: "etcd", prefix: "a/b")
         _ = try stores.files(of: .s3(place))
         for (uri, store, name) in [
             ("s3://etcd/a/b/archive/x", "s3://etcd/a/b", "archive/x"), ("s3://etcd/a/b", "s3://etcd/a/b", ""),
@@ -38,7 +38,7 @@ struct OpenStoresTests {
         }
         var whole = place
         whole.prefix = ""
-        #expect(opened.places.withLock { $0 } == [.s3(place), .s3(whole), .s3(S3Place(bucket: "other"))])
+        #expect(opened.places.withLock { $0 } == [.s3(place), .s3(whole), .s3(S3Location(bucket: "other"))])
         for uri in ["s3://", "s3:///x", "/srv/x", "http://a/b"] {
             #expect(throws: BackupError.self, "\(uri)") { try stores.files(at: uri) }
         }
@@ -46,7 +46,7 @@ struct OpenStoresTests {
 }
 
 private final class Opened: Sendable {
-    let places = Mutex<[BackupPlace]>([])
+    let places = Mutex<[BackupLocation]>([])
 }
 
 /// Files of which nothing but the place is asked.

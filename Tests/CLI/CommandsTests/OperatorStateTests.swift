@@ -66,7 +66,7 @@ import YAML
     func volumes() throws {
         let deployment = try #require(Manifests.documents(of: "install.yaml").first { $0["kind"] == "Deployment" })
         let mounts = OperatorPod(try #require(deployment["spec"]?["template"])).mounts
-        #expect(mounts.isDurable(Places(self.cluster, base: "/data/controller").backups.path))
+        #expect(mounts.isDurable(ClusterPaths(self.cluster, base: "/data/controller").backups.path))
         #expect(!["/data/controller/backups-old", "/data/orders", "/tmp"].contains(where: mounts.isDurable))
     }
 

@@ -82,7 +82,7 @@ private func trouble(_ body: () throws(BackupError) -> Void) -> BackupError? {
 
 extension SeaweedFS {
     fileprivate func files(bucket: String = "backups", secret: String = "testsecret") throws -> S3Files {
-        let place = S3Place(endpoint: self.url, bucket: bucket, prefix: "etcd/orders")
+        let place = S3Location(endpoint: self.url, bucket: bucket, prefix: "etcd/orders")
         return try S3Files(
             place, environment: ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": secret], over: HTTPStoreConnection(),
             disk: RealDisk(), clock: SystemClock(), limits: StoreLimits(part: 5 << 20)

@@ -44,7 +44,7 @@ struct RecoverStoreTests {
         try self.disk.replace("\(directory)/\(name)", with: bytes)
     }
 
-    private func takeover(_ stores: [BackupPlace]) -> Takeover {
+    private func takeover(_ stores: [BackupLocation]) -> Takeover {
         let (disk, bucket) = (self.disk, self.bucket)
         let buckets = OpenStores { place throws(BackupError) in
             if place.isInBucket { return bucket }
@@ -60,28 +60,28 @@ struct RecoverStoreTests {
         try self.put(ClusterRecord(Self.cluster(), authorities: nil).fileBytes, in: "/mnt/copy")
         let found = try await self.takeover([.directory(store)]).find()
         var cluster = try #require(found.first).taken(at: Timestamp(seconds: 100)).cluster
-        #expect(Places(cluster).backups == .directory("/mnt/copy") && Places(cluster).spool == "/mnt/copy/archive")
-        #expect(Places(cluster).snapshotOwner.writer.replacesEarlierTerm)
+        #expect(ClusterPaths(cluster).backups == .directory("/mnt/copy") && ClusterPaths(cluster).spool == "/mnt/copy/archive")
+        #expect(ClusterPaths(cluster).snapshotOwner.writer.replacesEarlierTerm)
         let report = LostCluster.report(found, own: [], approval: "").joined(separator: "\n")
         for words in ["will write: /srv/data/orders ", "will write: /mnt/copy ", "will not write: /srv/backups/orders "] {
             #expect(report.contains(words), "\(report)")
         }
         // Applying the original spec does not take the original store, unless the spec says so.
         cluster.spec = Self.cluster().spec
-        #expect(!Places(cluster).snapshotOwner.writer.replacesEarlierTerm)
+        #expect(!ClusterPaths(cluster).snapshotOwner.writer.replacesEarlierTerm)
         cluster.spec.backup?.supersedes = "u1"
-        #expect(Places(cluster).snapshotOwner.writer.replacesEarlierTerm)
+        #expect(ClusterPaths(cluster).snapshotOwner.writer.replacesEarlierTerm)
     }
 
     @Test("A bucket of the same name at another endpoint is a copy, and gets a spool of its own")
     func copiedBucket() async throws {
         let original = Self.cluster(endpoint: "http://127.0.0.1:1")
         try self.bucket.put(".cluster.json", ClusterRecord(original, authorities: nil).fileBytes, if: .absent)
-        var takeover = self.takeover([.s3(S3Place(bucket: "etcd", prefix: "orders"))])
+        var takeover = self.takeover([.s3(S3Location(bucket: "etcd", prefix: "orders"))])
         (takeover.endpoint, takeover.specs) = ("http://127.0.0.1:2/", [original])
-        let copy = Places(try #require(try await takeover.find().first).cluster)
-        #expect(copy.backups == .s3(S3Place(endpoint: "http://127.0.0.1:2", bucket: "etcd", prefix: "orders")))
-        #expect(copy.spool != Places(original).spool)
+        let copy = ClusterPaths(try #require(try await takeover.find().first).cluster)
+        #expect(copy.backups == .s3(S3Location(endpoint: "http://127.0.0.1:2", bucket: "etcd", prefix: "orders")))
+        #expect(copy.spool != ClusterPaths(original).spool)
 
         takeover.endpoint = "http://127.0.0.1:1"
         let same = try #require(try await takeover.find().first)
@@ -93,10 +93,10 @@ struct RecoverStoreTests {
         let lost = Self.cluster(endpoint: "http://127.0.0.1:1")
         try self.bucket.put(".cluster.json", ClusterRecord(lost, authorities: nil).fileBytes, if: .absent)
         try self.put([1], in: "/srv", as: "keys")
-        var takeover = self.takeover(namesStore ? [.s3(S3Place(bucket: "etcd", prefix: "orders"))] : [])
+        var takeover = self.takeover(namesStore ? [.s3(S3Location(bucket: "etcd", prefix: "orders"))] : [])
         takeover.specs = [EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: lost.spec)]
         let found = try #require(try await takeover.find().first)
-        #expect(found.store?.place == Places(lost).backups && found.cluster.spec == lost.spec)
+        #expect(found.store?.place == ClusterPaths(lost).backups && found.cluster.spec == lost.spec)
     }
 
     @Test("Of two clusters of one name the store's owner is taken, unless the other is named by its uid")
@@ -123,7 +123,7 @@ struct RecoverStoreTests {
         try self.put(Array(owners.utf8), in: "/srv/backups/orders", as: ".owners.json")
         #expect(try await self.takeover([]).take([lost], into: state) == ["default/orders was taken over"])
         let taken = try #require(try await ObjectStore(state).get(EtcdCluster.self, key: cluster.storeKey))
-        #expect(Places(taken).cluster.term == term + 1)
+        #expect(ClusterPaths(taken).cluster.term == term + 1)
         try await state.close()
     }
 

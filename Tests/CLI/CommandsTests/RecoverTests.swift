@@ -38,7 +38,7 @@ struct RecoverTests {
 
     /// Finds nothing but the records that it was given, and remembers those that it keeps.
     private static func takeover(
-        _ disk: SimulatedDisk, stores: [BackupPlace] = [], runtime: any Runtime = ProcessRuntime()
+        _ disk: SimulatedDisk, stores: [BackupLocation] = [], runtime: any Runtime = ProcessRuntime()
     ) -> Takeover {
         Takeover(
             directories: [], stores: stores, keyFile: "/keys", runtime: runtime,
@@ -116,7 +116,7 @@ struct RecoverTests {
         lost.record = first
         let second = lost.taken(at: Timestamp(seconds: 50))
         #expect(second.record.term == 100_000_001)
-        #expect(Places(second.cluster).cluster.term == 100_000_001)
+        #expect(ClusterPaths(second.cluster).cluster.term == 100_000_001)
     }
 
     @Test("The new controller's store has the object as it was, with its authorities; once is enough")
@@ -182,7 +182,7 @@ struct RecoverTests {
         #expect(lost.cluster.status.members[0].engine == "Native")
         #expect(try await takeover.take([lost], into: store) == ["default/orders was taken over"])
         let object = try #require(try await objects.get(EtcdCluster.self, key: cluster.storeKey))
-        #expect(try #require(Places(object).cluster.term) > 100_000_000)
+        #expect(try #require(ClusterPaths(object).cluster.term) > 100_000_000)
         #expect(object.status.members[0].engine.isEmpty)
         try await store.close()
     }
@@ -277,7 +277,7 @@ struct RecoverTests {
         let stores = run.recovery.backupStores(among: ["http://127.0.0.1:1", "/b", "s3://bucket/a/b/"])
         #expect(stores == ["/b", "s3://bucket/a/b/"])
         let recovery = try #require(try run.recovery.run(dataDirectory: "/x/.controller", stores: stores))
-        #expect(recovery.stores == [.directory("/b"), .s3(S3Place(bucket: "bucket", prefix: "a/b"))])
+        #expect(recovery.stores == [.directory("/b"), .s3(S3Location(bucket: "bucket", prefix: "a/b"))])
         #expect(recovery.directories.first == "/x" && recovery.directories.last == "/b" && !recovery.isApproved)
     }
 }

@@ -73,7 +73,7 @@ struct AdoptedSightTests {
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
         let observer = LiveObserver(
             runtime: OneMember(), connector: old, archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk)
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: "orders-1", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/orders-1")
         var leader = StatusResponse()
         (leader.header.clusterID, leader.raftIndex) = (0xC1, 9)
@@ -238,16 +238,16 @@ private final class OldCluster: EtcdConnector {
 private struct ConnectedMembers: RuntimeReader {
     private let own = OneMember()
 
-    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {}
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         var members = try await self.own.members(of: cluster)
         if cluster.wantsClients == true { members[0].clients = ["10.0.0.8:40000"] }
         return members
     }
-    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> { [] }
-    func removed(of cluster: ClusterPlace) async -> RemovedListing? { nil }
-    func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
+    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
+    func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { nil }
+    func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         (1...2).map { index in
             var process = FoundProcess(
                 pid: Int32(index), program: "/usr/bin/etcd", version: nil, name: "m\(index)", dataDirectory: "/m\(index)",

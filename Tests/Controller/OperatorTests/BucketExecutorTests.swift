@@ -169,7 +169,7 @@ private struct Machine {
 private struct HandsBucket: BackupStores {
     let files = MemoryFiles(uri: "s3://etcd/default/orders")
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.files }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.files }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         guard uri == self.files.uri || uri.hasPrefix("\(self.files.uri)/") else {

@@ -15,14 +15,14 @@ import Testing
 struct BucketTests {
     // MARK: Its place
 
-    private static func places(_ name: String, namespace: String = "default", _ bucket: S3StoreSpec?) -> Places {
+    private static func places(_ name: String, namespace: String = "default", _ bucket: S3StoreSpec?) -> ClusterPaths {
         var spec = EtcdClusterSpec()
         spec.backup = BackupSpec()
         spec.backup?.store.s3 = bucket
         var metadata = ObjectMeta(name: name)
         metadata.namespace = namespace
         metadata.annotations[baseDirectoryAnnotation] = "/srv"
-        return Places(EtcdCluster(metadata: metadata, spec: spec))
+        return ClusterPaths(EtcdCluster(metadata: metadata, spec: spec))
     }
 
     private static func bucket(_ prefix: String? = nil, at endpoint: String? = nil) -> S3StoreSpec {
@@ -34,7 +34,7 @@ struct BucketTests {
     @Test("Clusters keep apart by default, and the archive is read where the snapshots are")
     func defaults() {
         let places = Self.places("orders", namespace: "shop", Self.bucket())
-        #expect(places.backups == .s3(S3Place(bucket: "etcd-backups", prefix: "shop/orders")))
+        #expect(places.backups == .s3(S3Location(bucket: "etcd-backups", prefix: "shop/orders")))
         #expect(places.backups.path == "s3://etcd-backups/shop/orders")
         #expect(places.archives == "s3://etcd-backups/shop/orders/archive" && places.spool == "/srv/backups/orders/archive")
         let local = Self.places("orders", nil)
@@ -46,7 +46,7 @@ struct BucketTests {
     func files() {
         var spec = Self.bucket("", at: "http://127.0.0.1:9000")
         (spec.credentialsFile, spec.caFile, spec.addressing, spec.region) = ("./keys", "/etc/ca.crt", .host, "auto")
-        let place = S3Place(
+        let place = S3Location(
             endpoint: "http://127.0.0.1:9000", bucket: "etcd-backups", region: "auto", credentialsFile: "/srv/keys",
             addressing: .host, caFile: "/etc/ca.crt")
         #expect(Self.places("orders", spec).backups == .s3(place) && place.uri == "s3://etcd-backups")
@@ -81,7 +81,7 @@ struct BucketTests {
     // MARK: Looking at it
 
     private static let owner = SnapshotOwner(uid: "u1", key: "default/orders", clusterID: nil)
-    private static let place = BackupPlace.s3(S3Place(bucket: "etcd-backups"))
+    private static let place = BackupLocation.s3(S3Location(bucket: "etcd-backups"))
 
     private static func listing(_ mark: Int) -> SnapshotListing { SnapshotListing(snapshots: [], damaged: ["mark": "\(mark)"]) }
 

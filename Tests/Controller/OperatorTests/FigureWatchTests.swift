@@ -12,12 +12,12 @@ import Testing
 @Suite("Members are asked for their figures", .timeLimit(.minutes(5)))
 struct FigureWatchTests {
     private let clock = TestClock()
-    private let place = ClusterPlace(
+    private let place = RuntimeConfiguration(
         name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
         engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
 
     private static func member(_ name: String, space: MemberSpace? = nil) -> MemberProcess {
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: name, clientURL: "http://\(name)", peerURL: "http://\(name)-peer", dataDirectory: "/\(name)")
         var member = MemberProcess(place: place, pid: 1, startedAt: nil, data: .present)
         member.space = space

@@ -62,7 +62,7 @@ import Testing
             $0.backup = BackupSpec()
         }
         var sight = VolumeSight()
-        sight.controllerMounts = Mounts(["": !isDurable, Places(play.cluster).backups.path: isDurable])
+        sight.controllerMounts = Mounts(["": !isDurable, ClusterPaths(play.cluster).backups.path: isDurable])
         var input = play.input
         input.observed.volumes = sight
         let backup = decide(input).status.conditions.first { $0.type == "BackupReady" }

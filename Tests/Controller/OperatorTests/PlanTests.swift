@@ -29,7 +29,7 @@ private struct Site {
         for path in ["snap", "wal"] { try self.disk.makeDirectory("\(self.place.data)/member/\(path)") }
         try self.disk.replace("\(self.place.data)/member/snap/db", with: [1])
         try self.disk.replace("\(self.place.data)/member/wal/0000000000000000-0000000000000000.wal", with: [1])
-        var former = ClusterPlace(
+        var former = RuntimeConfiguration(
             name: "orders", dataDirectory: "/srv/data/orders", host: "127.0.0.1",
             engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
         former.uid = "u1"
@@ -37,7 +37,7 @@ private struct Site {
             quota: 1 << 30, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1), snapshotCount: 10_000)
         var record = MemberRecord(
             name: "orders-1", host: "127.0.0.1", clientPort: 20_000, peerPort: 20_001, created: "2026-12-01T10:00:00Z",
-            owner: PlaceOwner(uid: mark, cluster: "default/orders"))
+            owner: DirectoryOwner(uid: mark, cluster: "default/orders"))
         (record.ran, record.stopped) = (true, true)
         record.lastStart = .init(
             cluster: former, options: StartOptions(clusterState: .existing, initialCluster: [], token: "t", tuning: tuning))
@@ -114,10 +114,10 @@ private struct Site {
 private struct RunningMember: RuntimeReader {
     let runtime: ProcessRuntime
 
-    func checkEngine(of cluster: ClusterPlace) {}
-    func strangers(of cluster: ClusterPlace) -> [String] { [] }
-    func unusedMarks(of cluster: ClusterPlace) -> Set<String> { [] }
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    func checkEngine(of cluster: RuntimeConfiguration) {}
+    func strangers(of cluster: RuntimeConfiguration) -> [String] { [] }
+    func unusedMarks(of cluster: RuntimeConfiguration) -> Set<String> { [] }
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         var members = try await self.runtime.members(of: cluster)
         for index in members.indices { members[index].pid = 1 }
         return members

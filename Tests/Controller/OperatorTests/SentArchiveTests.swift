@@ -25,7 +25,7 @@ struct OneBucket: BackupStores {
         self.files = PiecedFiles(self.memory)
     }
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { self.files }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.files }
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         (self.files, String(uri.dropFirst(self.files.uri.utf8.count + 1)))
     }
@@ -70,14 +70,14 @@ private final class Machine {
     ) -> (LogArchiveFollower, ArchiveSender) {
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
         let sender = ArchiveSender(
-            source.route, to: .s3(S3Place(bucket: "etcd", prefix: "orders")), in: bucket, disk: everywhere,
+            source.route, to: .s3(S3Location(bucket: "etcd", prefix: "orders")), in: bucket, disk: everywhere,
             on: WorkerThread(named: "archives.send"))
         return (LogArchiveFollower(source, disk: everywhere, on: WorkerThread(named: "archives")), sender)
     }
 
     static func source(_ commit: LogArchiver.Commit?) -> LogArchives.Source {
         LogArchives.Source(
-            cluster: "default/orders/u1", root: Self.spool, bucket: .s3(S3Place(bucket: "etcd", prefix: "orders")),
+            cluster: "default/orders/u1", root: Self.spool, bucket: .s3(S3Location(bucket: "etcd", prefix: "orders")),
             log: "/m/member/wal", endpoints: [], commit: commit, maxLag: .seconds(5),
             writer: StoreWriter(cluster: "default/orders", uid: "u1"))
     }
@@ -379,14 +379,14 @@ struct SentArchiveTests {
 
     // MARK: Reading it
 
-    private static var places: Places {
+    private static var places: ClusterPaths {
         var spec = EtcdClusterSpec()
         spec.backup = BackupSpec()
         spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
         spec.backup?.store.s3?.prefix = "orders"
         var metadata = ObjectMeta(name: "orders")
         metadata.annotations[baseDirectoryAnnotation] = "/srv"
-        return Places(EtcdCluster(metadata: metadata, spec: spec))
+        return ClusterPaths(EtcdCluster(metadata: metadata, spec: spec))
     }
 
     @Test("A restore reads the bucket's archive and the one here, and does with one of them")

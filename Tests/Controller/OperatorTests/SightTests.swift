@@ -121,7 +121,7 @@ struct SightTests {
         let play = Self.settled(inPods: true)
         var input = play.input
         input.cluster.spec.replicas = 4
-        let place = MemberPlace(name: "orders-4", clientURL: "http://d:2379", peerURL: "http://d:2380", dataDirectory: "/d")
+        let place = MemberLocation(name: "orders-4", clientURL: "http://d:2379", peerURL: "http://d:2380", dataDirectory: "/d")
         var process = MemberProcess(place: place, pid: nil, startedAt: nil, data: .empty)
         (process.isUnseen, process.lastWords) = (true, "ImagePullBackOff")
         input.observed.processes.append(process)

@@ -59,14 +59,14 @@ struct StoreOwnershipTests {
     @Test("The spec makes the choice, and a cluster takes the store only once it is being created")
     func choices() {
         var cluster = Self.newCluster().cluster
-        #expect(Places(cluster).snapshotOwner.succession == .supersedes(nil))
+        #expect(ClusterPaths(cluster).snapshotOwner.succession == .supersedes(nil))
         cluster.spec.backup?.supersedes = "u1"
-        #expect(Places(cluster).snapshotOwner.succession == .supersedes("u1"))
+        #expect(ClusterPaths(cluster).snapshotOwner.succession == .supersedes("u1"))
         cluster.spec.bootstrap = BootstrapSpec()
         cluster.spec.bootstrap?.restore = RestoreSource(from: "/backups")
-        #expect(Places(cluster).snapshotOwner.succession == .supersedesAny && !Places(cluster).snapshotOwner.claimsStore)
+        #expect(ClusterPaths(cluster).snapshotOwner.succession == .supersedesAny && !ClusterPaths(cluster).snapshotOwner.claimsStore)
         cluster.status.token = "t"
-        #expect(Places(cluster).snapshotOwner.claimsStore)
+        #expect(ClusterPaths(cluster).snapshotOwner.claimsStore)
     }
 
     @Test("A controller that has lost the store takes and removes no snapshot, and says so")

@@ -143,7 +143,7 @@ private struct StoredObjects {
             }
         }
         #expect(count > 0)
-        _ = try await self.objects.list(PlacesRecord.self)
+        _ = try await self.objects.list(MemberLocationsRecord.self)
     }
 
     /// Holds that the operator can issue certificates by the authorities that clusters and agents know.
@@ -162,7 +162,7 @@ private struct StoredObjects {
 
     /// Holds that the claims of a cluster's members are known as theirs, with all that is written on them.
     func checkClaims(of cluster: EtcdCluster) throws {
-        var place = ClusterPlace(
+        var place = RuntimeConfiguration(
             name: cluster.metadata.name, dataDirectory: "/", host: "",
             engine: EngineChoice(type: .native, version: "3.5", binaryDirectory: nil))
         (place.namespace, place.uid) = (cluster.metadata.namespace, cluster.metadata.uid)

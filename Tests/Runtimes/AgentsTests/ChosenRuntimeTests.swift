@@ -7,12 +7,12 @@ internal import Testing
 
 @Suite("Where a cluster's members run")
 struct ChosenRuntimeTests {
-    private static func cluster(_ kind: RuntimeKind) -> ClusterPlace {
-        var cluster = ClusterPlace(
+    private static func cluster(_ kind: RuntimeKind) -> RuntimeConfiguration {
+        var cluster = RuntimeConfiguration(
             name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
             engine: EngineChoice(type: .native, version: "3.5", binaryDirectory: nil))
         cluster.usesHosts = kind == .hosts
-        if kind == .pods { cluster.pods = PodPlace(image: "quorate:1", storageSize: 1 << 30) }
+        if kind == .pods { cluster.pods = PodConfiguration(image: "quorate:1", storageSize: 1 << 30) }
         return cluster
     }
 
@@ -81,36 +81,36 @@ private struct OneFile: RemoteFiles {
 private struct NamedRuntime: Runtime {
     var name: String
 
-    private var place: MemberPlace {
-        MemberPlace(name: self.name, clientURL: "http://x:1", peerURL: "http://x:2", dataDirectory: "/x")
+    private var place: MemberLocation {
+        MemberLocation(name: self.name, clientURL: "http://x:1", peerURL: "http://x:2", dataDirectory: "/x")
     }
     private var process: MemberProcess { MemberProcess(place: self.place, pid: nil, startedAt: nil, data: .empty) }
 
-    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {}
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] { [self.process] }
-    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] { [self.name] }
-    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> { [self.name] }
-    func hosts(for cluster: ClusterPlace) async -> [Host] { [Host(name: self.name)] }
-    func removed(of cluster: ClusterPlace) async -> RemovedListing? { RemovedListing() }
-    func clientNames(of member: String, of cluster: ClusterPlace) -> [String] { [self.name] }
-    func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] { [self.process] }
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [self.process] }
+    func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [self.name] }
+    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [self.name] }
+    func hosts(for cluster: RuntimeConfiguration) async -> [Host] { [Host(name: self.name)] }
+    func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { RemovedListing() }
+    func clientNames(of member: String, of cluster: RuntimeConfiguration) -> [String] { [self.name] }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [self.process] }
     func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace { self.place }
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation { self.place }
     func secure(
-        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates
     ) async throws(RuntimeError) {}
     func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { self.process }
-    func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) {}
-    func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? { self.name }
-    func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) {}
-    func release(_ cluster: ClusterPlace) async throws(RuntimeError) {}
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {}
+    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? { self.name }
+    func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
+    func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? { DataWish(place: self.place, directory: self.name) }
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {}
 }

@@ -26,9 +26,9 @@ struct HostAdmissionTests {
         let objects = ObjectStore(store)
         for host in others { _ = try await objects.create(host) }
         if !members.isEmpty {
-            var record = PlacesRecord(host: wish.metadata.name, cluster: "default.orders")
+            var record = MemberLocationsRecord(host: wish.metadata.name, cluster: "default.orders")
             record.members = members.map { name in
-                var place = MemberPlace(
+                var place = MemberLocation(
                     name: name, clientURL: "http://10.0.0.1:20000", peerURL: "http://10.0.0.1:20001",
                     dataDirectory: "\(wish.metadata.name):/clusters/default.orders/\(name)/data")
                 place.host = wish.metadata.name
@@ -39,7 +39,7 @@ struct HostAdmissionTests {
         var told = ""
         do { told = try await objects.admit(wish) ?? "" } catch { told = "refused: \(error.message)" }
         let hosts = try await objects.list(EtcdHost.self).items
-        let places = try await objects.list(PlacesRecord.self).items.flatMap { record in
+        let places = try await objects.list(MemberLocationsRecord.self).items.flatMap { record in
             record.members.map { "\(record.host) \($0.place.host ?? "") \($0.place.dataDirectory)" }
         }
         try await store.close()

@@ -38,7 +38,7 @@ struct MachineRecordTests {
 
     /// Gives the machine a member, and has it keep the cluster's record.
     private static func begin(_ cluster: EtcdCluster, with controller: TestController) async throws -> ClusterRecord {
-        let (hosts, place) = (controller.hosts, Places(cluster).cluster)
+        let (hosts, place) = (controller.hosts, ClusterPaths(cluster).cluster)
         try await controller.awaitsMachine()
         _ = try await hosts.provision("orders-1", of: place, on: "a", security: nil)
         let record = try #require(await hosts.completed(ClusterRecord(cluster, authorities: nil), of: place))
@@ -63,7 +63,7 @@ struct MachineRecordTests {
                         try await Self.takeOver(cluster, file, by: $0)
                     }
 
-                    let place = Places(cluster).cluster
+                    let place = ClusterPaths(cluster).cluster
                     let error = await #expect(throws: RuntimeError.self) { try await first.hosts.tend(place) }
                     #expect(error?.code == .refused && error?.message.contains("another controller") == true)
                     await #expect(throws: RuntimeError.self) { try await first.hosts.release(place) }
@@ -81,7 +81,7 @@ struct MachineRecordTests {
         try await former.leads(term: 901) {
             try await former.awaitsMachine()
             let taken = try #require(try await former.objects.get(EtcdCluster.self, key: cluster.storeKey))
-            #expect(try await former.hosts.tend(Places(taken).cluster).map(\.place.name) == ["orders-1"])
+            #expect(try await former.hosts.tend(ClusterPaths(taken).cluster).map(\.place.name) == ["orders-1"])
         }
     }
 
@@ -92,7 +92,7 @@ struct MachineRecordTests {
         try await next.leads(term: 3) {
             try await next.awaitsMachine()
             let taken = try #require(try await next.objects.get(EtcdCluster.self, key: cluster.storeKey))
-            let place = Places(taken).cluster
+            let place = ClusterPaths(taken).cluster
             #expect(try await next.hosts.tend(place).map(\.place.name) == ["orders-1"])
             let record = try #require(await next.hosts.completed(ClusterRecord(taken, authorities: nil), of: place))
             try await next.hosts.keep(record, of: place)
@@ -127,7 +127,7 @@ struct MachineRecordTests {
                 try await second.leads(term: 3) {
                     try await second.awaitsMachine()
                     let taken = try #require(try await second.objects.get(EtcdCluster.self, key: cluster.storeKey))
-                    #expect(try await second.hosts.tend(Places(taken).cluster).map(\.place.name) == ["orders-1"])
+                    #expect(try await second.hosts.tend(ClusterPaths(taken).cluster).map(\.place.name) == ["orders-1"])
                     #expect(LostAuthority(taken) != nil)
                 }
             }
@@ -137,7 +137,7 @@ struct MachineRecordTests {
     /// The same for a cluster with an authority, by which the member has a certificate.
     private static func beginSecured(_ cluster: EtcdCluster, with controller: TestController) async throws {
         _ = try await Self.begin(cluster, with: controller)
-        let (hosts, place, ends) = (controller.hosts, Places(cluster).cluster, SystemClock().now() + .seconds(86_400))
+        let (hosts, place, ends) = (controller.hosts, ClusterPaths(cluster).cluster, SystemClock().now() + .seconds(86_400))
         let authorities = ClusterAuthorities(
             store: controller.store, keyFile: controller.keyFile, disk: RealDisk(), clock: SystemClock())
         try await authorities.make(for: cluster, ends: ends, signs: true)
@@ -154,8 +154,8 @@ struct MachineRecordTests {
         func host(_ name: String) -> EtcdHost {
             EtcdHost(metadata: ObjectMeta(name: name), spec: EtcdHostSpec(address: "\(name).example:7302"))
         }
-        var places = PlacesRecord(host: "a", cluster: "default.orders")
-        let place = MemberPlace(
+        var places = MemberLocationsRecord(host: "a", cluster: "default.orders")
+        let place = MemberLocation(
             name: "orders-1", clientURL: "https://10.0.0.11:20000", peerURL: "https://10.0.0.11:20001", dataDirectory: "a:/x")
         places.members = [MemberProcess(place: place, pid: nil, startedAt: nil, data: .present)]
         var record = ClusterRecord(cluster, authorities: nil)
@@ -171,7 +171,7 @@ struct MachineRecordTests {
             let names = try await next.objects.list(EtcdHost.self).items.map(\.metadata.name).sorted()
             #expect(names == (joined == 2 ? ["a", "b", "c"] : ["b"]))
             #expect(
-                try await next.objects.list(PlacesRecord.self).items.map(\.members) == (joined == 2 ? [places.members] : []))
+                try await next.objects.list(MemberLocationsRecord.self).items.map(\.members) == (joined == 2 ? [places.members] : []))
         }
     }
 
@@ -230,7 +230,7 @@ private struct TestController {
     }
 
     func awaitsMachine() async throws {
-        let place = Places(MachineRecordTests.cluster(in: self.path, on: ["a"])).cluster
+        let place = ClusterPaths(MachineRecordTests.cluster(in: self.path, on: ["a"])).cluster
         try await poll("a machine is ready") {
             await self.hosts.hosts(for: place).contains(where: \.isReady) ? () : nil
         }

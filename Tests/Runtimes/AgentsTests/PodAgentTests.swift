@@ -113,10 +113,10 @@ struct PodAgentTests {
     private func lives(_ pod: TestPod, in directory: TemporaryDirectory, through caller: AgentCaller) async throws {
         let client = try await caller.clients()("127.0.0.1:\(pod.configuration.port)")
         let link = AgentLink(name: "orders-1", client: client, term: 1) { _ in }
-        var cluster = ClusterPlace(
+        var cluster = RuntimeConfiguration(
             name: "orders", dataDirectory: "/ignored", host: "ignored",
             engine: EngineChoice(type: .native, version: "3.5", binaryDirectory: nil))
-        (cluster.uid, cluster.pods) = ("u", PodPlace(image: "quorate:1", storageSize: 1 << 30))
+        (cluster.uid, cluster.pods) = ("u", PodConfiguration(image: "quorate:1", storageSize: 1 << 30))
 
         var first: Int32?
         try await pod.run {

@@ -224,7 +224,7 @@ struct LifeTests {
                 settings.portDirectory = root + "/ports"
                 let runtime = ProcessRuntime(settings: settings)
                 let engine = EngineChoice(type: .etcd, version: "3.4", binaryDirectory: choice)
-                let cluster = ClusterPlace(name: "c", dataDirectory: root + "/c", host: "127.0.0.1", engine: engine)
+                let cluster = RuntimeConfiguration(name: "c", dataDirectory: root + "/c", host: "127.0.0.1", engine: engine)
                 let place = try await runtime.provision("a", of: cluster)
                 _ = try await runtime.start("a", of: cluster, with: options([place]))
                 kill(getpid(), SIGKILL)

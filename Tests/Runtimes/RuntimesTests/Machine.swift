@@ -79,8 +79,8 @@ final class Machine: Sendable {
         return ProcessRuntime(disk: self.disk, clock: SystemClock(), settings: settings, thread: WorkerThread(named: "members"))
     }
 
-    func cluster(_ name: String, _ engine: EngineChoice = TestEngine.etcd34.choice) -> ClusterPlace {
-        ClusterPlace(name: name, dataDirectory: "\(self.root)/\(name)", host: "127.0.0.1", engine: engine)
+    func cluster(_ name: String, _ engine: EngineChoice = TestEngine.etcd34.choice) -> RuntimeConfiguration {
+        RuntimeConfiguration(name: name, dataDirectory: "\(self.root)/\(name)", host: "127.0.0.1", engine: engine)
     }
 
     func write(_ text: String, to path: String) throws {
@@ -109,7 +109,7 @@ final class Machine: Sendable {
 }
 
 /// How the members of a cluster are started.
-func options(_ places: [MemberPlace], state: StartOptions.ClusterState = .new, token: String = "test") -> StartOptions {
+func options(_ places: [MemberLocation], state: StartOptions.ClusterState = .new, token: String = "test") -> StartOptions {
     StartOptions(
         clusterState: state, initialCluster: places.map { InitialMember(name: $0.name, peerURL: $0.peerURL) }, token: token,
         tuning: MemberTuning(
@@ -119,9 +119,9 @@ func options(_ places: [MemberPlace], state: StartOptions.ClusterState = .new, t
 extension ProcessRuntime {
     /// A cluster made from nothing and healthy.
     nonisolated func bootstrap(
-        _ cluster: ClusterPlace, _ engine: TestEngine, members: [String]
+        _ cluster: RuntimeConfiguration, _ engine: TestEngine, members: [String]
     ) async throws -> [MemberProcess] {
-        var places: [MemberPlace] = []
+        var places: [MemberLocation] = []
         for member in members { places.append(try await self.provision(member, of: cluster)) }
         let options = options(places)
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -134,14 +134,14 @@ extension ProcessRuntime {
         return try await self.tend(cluster)
     }
 
-    nonisolated func etcdctl(_ engine: TestEngine, _ places: [MemberPlace], _ arguments: [String]) async throws -> ToolResult {
+    nonisolated func etcdctl(_ engine: TestEngine, _ places: [MemberLocation], _ arguments: [String]) async throws -> ToolResult {
         let endpoints = places.map(\.clientURL).joined(separator: ",")
         return try await self.run(
             engine.etcdctl, ["--endpoints", endpoints] + arguments, extra: ["ETCDCTL_API": "3"], timeLimit: .seconds(20))
     }
 
     /// Waits until every member answers and agrees on a leader.
-    nonisolated func healthy(_ places: [MemberPlace], _ engine: TestEngine) async throws {
+    nonisolated func healthy(_ places: [MemberLocation], _ engine: TestEngine) async throws {
         var result: ToolResult?
         for _ in 0..<20 {
             result = try await self.etcdctl(engine, places, ["endpoint", "health"])
@@ -216,8 +216,8 @@ final class Listener {
 extension ProcessRuntime {
     /// Gives a member data as a restore does: asks where it is to be, has it written, and has it put in place.
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin,
-        write: (_ place: MemberPlace, _ path: String) async throws -> RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin,
+        write: (_ place: MemberLocation, _ path: String) async throws -> RestoredData
     ) async throws {
         guard let wish = try await self.needsData(member, of: cluster, from: origin) else { return }
         let report = try await write(wish.place, wish.directory)

@@ -7,7 +7,7 @@ internal import Testing
 
 @Suite("A member in a pod", .timeLimit(.minutes(5)))
 struct MemberDoorsTests {
-    private static func arguments(_ place: MemberPlace, _ security: MemberSecurity?, at doors: MemberDoors?) -> [String] {
+    private static func arguments(_ place: MemberLocation, _ security: MemberSecurity?, at doors: MemberDoors?) -> [String] {
         var options = options([place])
         options.security = security
         return etcdArguments(
@@ -21,7 +21,7 @@ struct MemberDoorsTests {
 
     @Test("It listens on addresses and is called by its name; on machines it listens where it is called")
     func flags() {
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: "a", clientURL: "https://a.orders.default.svc:2379", peerURL: "https://a.orders.default.svc:2380",
             dataDirectory: "/a/data")
         let files = MemberSecurity.Files.issued(trust: "t")
@@ -76,7 +76,7 @@ struct MemberDoorsTests {
 
     @Test("Agents of earlier versions read a cluster of today, and what they stored is read")
     func earlierVersions() throws {
-        var cluster = ClusterPlace(
+        var cluster = RuntimeConfiguration(
             name: "orders", dataDirectory: "/d", host: "h",
             engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
         cluster.usesHosts = true
@@ -86,7 +86,7 @@ struct MemberDoorsTests {
             {"name":"orders","namespace":"default","uid":"u","dataDirectory":"/d","host":"h","usesHosts":false,
              "engine":{"type":"Etcd","version":"3.5"}}
             """
-        let read = try JSONDecoder().decode(ClusterPlace.self, from: Data(stored.utf8))
+        let read = try JSONDecoder().decode(RuntimeConfiguration.self, from: Data(stored.utf8))
         #expect(read.runtime == .processes && read.pods == nil)
     }
 }

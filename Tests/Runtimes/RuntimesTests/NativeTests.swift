@@ -111,7 +111,7 @@ struct NativeTests {
         for engine in [TestEngine.etcd35, .native] { try engine.require() }
         try await Machine.run { machine in
             let runtime = machine.runtime()
-            var place: MemberPlace?
+            var place: MemberLocation?
             for (round, engine) in [TestEngine.etcd35, .native, .etcd35, .native].enumerated() {
                 let cluster = machine.cluster("c", engine.choice)
                 if place == nil { place = try await runtime.bootstrap(cluster, engine, members: ["a"])[0].place }
@@ -147,7 +147,7 @@ struct NativeTests {
             ("3.6.14", false), ("3.7.1", false), ("", false),
         ])
     func corruptCheck(_ version: String, _ isChecked: Bool) {
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: "a", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/a/data")
         for type in EngineType.allCases {
             let engine = EngineProgram(type: type, path: "/x", version: version)

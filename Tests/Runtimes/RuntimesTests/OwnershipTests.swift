@@ -10,7 +10,7 @@ struct OwnershipTests {
     /// A cluster in the one directory that all of these share.
     private static func cluster(
         _ machine: Machine, _ name: String, _ uid: String, in namespace: String = "default"
-    ) -> ClusterPlace {
+    ) -> RuntimeConfiguration {
         var cluster = machine.cluster("shared")
         (cluster.name, cluster.namespace, cluster.uid) = (name, namespace, uid)
         return cluster

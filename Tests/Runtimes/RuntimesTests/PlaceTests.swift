@@ -12,7 +12,7 @@ struct PlaceTests {
     func concurrent() async throws {
         try await Machine.run { machine in
             let runtimes = [machine.runtime(), machine.runtime()]
-            let places = try await withThrowingTaskGroup(of: MemberPlace.self) { group in
+            let places = try await withThrowingTaskGroup(of: MemberLocation.self) { group in
                 for index in 0..<50 {
                     // Each member twice, once from each controller.
                     group.addTask {
@@ -20,7 +20,7 @@ struct PlaceTests {
                         return try await runtimes[index % 2].provision("m\(index % 25 / 5)", of: cluster)
                     }
                 }
-                return try await group.reduce(into: Set<MemberPlace>()) { $0.insert($1) }
+                return try await group.reduce(into: Set<MemberLocation>()) { $0.insert($1) }
             }
             #expect(places.count == 25)
             #expect(Set(places.flatMap { [$0.clientURL, $0.peerURL] }).count == 50)

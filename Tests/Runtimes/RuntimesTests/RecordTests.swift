@@ -6,17 +6,17 @@ internal import Testing
 /// What is kept beside members for a new controller; no engine runs here.
 @Suite("Records beside members", .timeLimit(.minutes(5)))
 struct RecordTests {
-    private static func cluster(_ machine: Machine, uid: String = "u1", term: Int64? = nil) -> ClusterPlace {
+    private static func cluster(_ machine: Machine, uid: String = "u1", term: Int64? = nil) -> RuntimeConfiguration {
         var cluster = machine.cluster("orders")
         (cluster.uid, cluster.term) = (uid, term)
         return cluster
     }
 
-    private static func record(_ cluster: ClusterPlace, _ object: String = "{}") -> ClusterRecord {
+    private static func record(_ cluster: RuntimeConfiguration, _ object: String = "{}") -> ClusterRecord {
         ClusterRecord(cluster: cluster.key, uid: cluster.uid, term: cluster.term ?? 0, object: object, authorities: "{\"a\":1}")
     }
 
-    private static func file(_ cluster: ClusterPlace) -> String { "\(cluster.dataDirectory)/cluster.json" }
+    private static func file(_ cluster: RuntimeConfiguration) -> String { "\(cluster.dataDirectory)/cluster.json" }
 
     @Test("A record is kept once there is a member, and found again by the ports or the directory")
     func found() async throws {

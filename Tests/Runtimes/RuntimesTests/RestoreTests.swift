@@ -23,7 +23,7 @@ struct RestoreTests {
             let saved = try await runtime.etcdctl(engine, [old], ["snapshot", "save", snapshot])
             try #require(saved.ending == .exited(0), "\(saved.output)")
             let origin = DataOrigin(source: snapshot, token: "restored")
-            let write: @Sendable (MemberPlace, String) async throws -> RestoredData = { place, path in
+            let write: @Sendable (MemberLocation, String) async throws -> RestoredData = { place, path in
                 let restored = try await runtime.etcdctl(
                     engine, [old],
                     [
@@ -89,6 +89,6 @@ struct RestoreTests {
 
 private let report = RestoredData(revision: 21, startRevision: 1021, sources: ["from a snapshot"])
 
-private func optionsAfterRestore(_ place: MemberPlace) -> StartOptions {
+private func optionsAfterRestore(_ place: MemberLocation) -> StartOptions {
     options([place], state: .existing, token: "restored")
 }

@@ -50,7 +50,7 @@ struct TakeOverTests {
         try await Machine.run { machine in
             var cluster = machine.cluster("orders", TestEngine.etcd35.choice)
             let runtime = machine.runtime()
-            var old: [MemberPlace] = []
+            var old: [MemberLocation] = []
             for number in 1...2 {
                 let directory = try cluster.memberDirectory("orders-\(number)")
                 _ = try await runtime.provision("orders-\(number)", of: cluster)
@@ -67,7 +67,7 @@ struct TakeOverTests {
                 _ = try await runtime.retire(record.name, of: cluster, label: "back")
             }
             cluster.restoreLabel = "back"
-            var new: [MemberPlace] = []
+            var new: [MemberLocation] = []
             for name in ["orders-1", "orders-3", "orders-4"] { new.append(try await runtime.provision(name, of: cluster)) }
             #expect(
                 new.prefix(2).map(\.clientURL) == old.map(\.clientURL) && new.prefix(2).map(\.peerURL) == old.map(\.peerURL))
@@ -90,7 +90,7 @@ struct TakeOverTests {
             }
             let cluster = machine.cluster("orders", TestEngine.etcd35.choice)
             let runtime = machine.runtime()
-            var old = MemberPlace(
+            var old = MemberLocation(
                 name: "infra", clientURL: "http://127.0.0.1:\(ports.lowerBound)", peerURL: "", dataDirectory: "")
             try await runtime.healthy([old], .etcd35)
             _ = try await runtime.etcdctl(.etcd35, [old], ["put", "a", "kept"])
@@ -147,7 +147,7 @@ struct TakeOverTests {
             let url = "http://127.0.0.1:\(ports.lowerBound)"
             let runtime = machine.runtime()
             try await runtime.healthy(
-                [MemberPlace(name: "infra", clientURL: url, peerURL: "", dataDirectory: "")], .etcd35)
+                [MemberLocation(name: "infra", clientURL: url, peerURL: "", dataDirectory: "")], .etcd35)
             var cluster = machine.cluster("orders", TestEngine.etcd35.choice)
             let unasked = try #require(try await runtime.found(for: cluster).first { $0.pid == pid })
             #expect(unasked.clients == nil)

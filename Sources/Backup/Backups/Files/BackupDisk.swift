@@ -37,7 +37,7 @@ public struct BackupDisk: Disk {
     }
 
     /// See ``BackupStores/reading(bucketOf:)``.
-    public func reading(bucketOf place: S3Place) -> BackupDisk {
+    public func reading(bucketOf place: S3Location) -> BackupDisk {
         var disk = self
         disk.stores = self.stores.reading(bucketOf: place)
         return disk

@@ -134,11 +134,11 @@ public protocol BackupUpload: AnyObject, Sendable {
     func abandon()
 }
 
-/// Names a backup store.
-public enum BackupPlace: Sendable, Hashable {
+/// The directory or bucket of a backup store.
+public enum BackupLocation: Sendable, Hashable {
     /// An absolute path.
     case directory(String)
-    case s3(S3Place)
+    case s3(S3Location)
 
     /// What paths of its files begin with, for a ``BackupDisk``: `/srv/backups` or `s3://bucket/prefix`.
     public var path: String {
@@ -161,13 +161,13 @@ public enum BackupPlace: Sendable, Hashable {
     /// A store that only a URI names. Its endpoint and keys come from the environment.
     public init(_ kind: BucketKind, bucket: String, prefix: String) {
         switch kind {
-        case .s3: self = .s3(S3Place(bucket: bucket, prefix: prefix))
+        case .s3: self = .s3(S3Location(bucket: bucket, prefix: prefix))
         }
     }
 }
 
-/// A bucket, a prefix in it, and how to reach them.
-public struct S3Place: Sendable, Hashable {
+/// A bucket, a prefix in it, and the endpoint and credentials to use.
+public struct S3Location: Sendable, Hashable {
     public enum Addressing: String, Sendable, Hashable, CaseIterable {
         /// `https://host/bucket/name`
         case path = "Path"
@@ -223,14 +223,14 @@ public struct SecretName: Sendable, Hashable, CustomStringConvertible {
 
 /// Opens stores. One for the whole program, so that each store has one client.
 public protocol BackupStores: Sendable {
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles
     /// The store that a URI such as `s3://bucket/prefix/x.snapshot` points into: one that was opened before, else one that the
     /// environment describes. With the file's name in it.
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String)
     /// The same stores, but the whole bucket of `place` is read with its endpoint and its keys.
-    func reading(bucketOf place: S3Place) -> any BackupStores
+    func reading(bucketOf place: S3Location) -> any BackupStores
 }
 
 extension BackupStores {
-    public func reading(bucketOf place: S3Place) -> any BackupStores { self }
+    public func reading(bucketOf place: S3Location) -> any BackupStores { self }
 }

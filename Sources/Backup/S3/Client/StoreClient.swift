@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// Sends requests to one bucket: signs each anew, puts right what can be, and tries again. Every call blocks its thread.
 final class StoreClient: Sendable {
-    let place: S3Place
+    let place: S3Location
     let limits: StoreLimits
     private let environment: [String: String]
     private let connection: any StoreConnection
@@ -24,7 +24,7 @@ final class StoreClient: Sendable {
     }
 
     init(
-        _ place: S3Place, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
+        _ place: S3Location, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
         clock: any WallClock, limits: StoreLimits, readSecret: S3Files.ReadSecret? = nil,
         pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {

@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// Who we are to a store, and whom we trust to be it: read from files that change while the program runs.
 final class StoreIdentity: Sendable {
-    private let place: S3Place
+    private let place: S3Location
     private let environment: [String: String]
     private let disk: any Disk
     private let readSecret: S3Files.ReadSecret?
@@ -20,7 +20,7 @@ final class StoreIdentity: Sendable {
         var file: FileInfo?
     }
 
-    init(_ place: S3Place, environment: [String: String], disk: any Disk, readSecret: S3Files.ReadSecret? = nil) {
+    init(_ place: S3Location, environment: [String: String], disk: any Disk, readSecret: S3Files.ReadSecret? = nil) {
         self.readSecret = readSecret
         self.place = place
         self.environment = environment

@@ -13,7 +13,7 @@ struct StoreAddress: Sendable, Hashable {
     var isDerived: Bool
 
     /// - Parameter region: A name that ``isRegion(_:)`` accepts.
-    init(of place: S3Place, region: String, environment: [String: String]) throws(BackupError) {
+    init(of place: S3Location, region: String, environment: [String: String]) throws(BackupError) {
         try Self.check(place)
         let variable = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].first { environment[$0]?.isEmpty == false }
         let isNamed = !place.endpoint.isEmpty
@@ -55,7 +55,7 @@ struct StoreAddress: Sendable, Hashable {
         key.isEmpty && !self.base.isEmpty ? self.base : "\(self.base)/\(PercentEncoding.path(key))"
     }
 
-    private static func check(_ place: S3Place) throws(BackupError) {
+    private static func check(_ place: S3Location) throws(BackupError) {
         let bucket = place.bucket.utf8
         let isBucket =
             (3...63).contains(bucket.count) && !place.bucket.contains("..")

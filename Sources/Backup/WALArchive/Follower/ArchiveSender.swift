@@ -30,7 +30,7 @@ actor ArchiveSender {
     private static let patience: Duration = .seconds(5)
 
     private let route: LogArchives.Source.Route
-    private let bucket: BackupPlace
+    private let bucket: BackupLocation
     private let buckets: (any BackupStores)?
     private let disk: any Disk
     private let thread: WorkerThread
@@ -39,7 +39,7 @@ actor ArchiveSender {
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
     init(
-        _ route: LogArchives.Source.Route, to bucket: BackupPlace, in buckets: (any BackupStores)?, disk: any Disk,
+        _ route: LogArchives.Source.Route, to bucket: BackupLocation, in buckets: (any BackupStores)?, disk: any Disk,
         on thread: WorkerThread
     ) {
         self.route = route

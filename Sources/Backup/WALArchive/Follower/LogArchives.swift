@@ -44,7 +44,7 @@ public final class LogArchives: Sendable {
         /// The directory in which the cluster's archives are written.
         package var root: String
         /// The bucket that they are sent to; nil where the directory is in the backup store itself.
-        package var bucket: BackupPlace?
+        package var bucket: BackupLocation?
         /// The directory of a member's log.
         package var log: String
         /// Client URLs of the members that run.
@@ -60,7 +60,7 @@ public final class LogArchives: Sendable {
         package var writer: StoreWriter?
 
         package init(
-            cluster: String, root: String, bucket: BackupPlace? = nil, log: String, endpoints: [String],
+            cluster: String, root: String, bucket: BackupLocation? = nil, log: String, endpoints: [String],
             credentials: ClientCredentials? = nil, commit: LogArchiver.Commit? = nil, maxLag: Duration,
             kept: KeptSnapshots? = nil, writer: StoreWriter? = nil
         ) {
@@ -80,7 +80,7 @@ public final class LogArchives: Sendable {
         struct Route: Sendable, Hashable {
             var cluster: String
             var root: String
-            var bucket: BackupPlace?
+            var bucket: BackupLocation?
             /// For how long an entry may wait to be sent.
             var patience: Duration?
             var writer: StoreWriter?

@@ -58,10 +58,10 @@ extension HTTPServer {
         InnerStream(self, try self.innerPlace(path), request, onMessage)
     }
 
-    private func innerPlace(_ path: String) throws(GRPCStatus) -> InnerPlace {
+    private func innerPlace(_ path: String) throws(GRPCStatus) -> InnerCallHandle {
         guard let route = self.methods.numbers[path] else { throw self.methods.refusal(of: path) }
         guard !self.hasEnded else { throw self.configuration.farewell }
-        return InnerPlace(mailbox: self.nextMailbox(), route: route)
+        return InnerCallHandle(mailbox: self.nextMailbox(), route: route)
     }
 }
 
@@ -78,8 +78,8 @@ private final class InnerOutcome: Sendable {
     func end(_ status: GRPCStatus) { self.state.withLock { $0.status = status } }
 }
 
-/// Where an ``InnerCall`` is, for those who are not on its event loop.
-struct InnerPlace: Sendable {
+/// Identifies an ``InnerCall`` from outside its event loop.
+struct InnerCallHandle: Sendable {
     private let mailbox: LoopMailbox
     private let route: Int
     private let call: NIOLoopBoundBox<InnerCall?>
@@ -110,12 +110,12 @@ struct InnerPlace: Sendable {
 
 /// A streaming call that this process makes to its own server. It goes on until either side ends it, whoever keeps this.
 public final class InnerStream: Sendable {
-    private let place: InnerPlace
+    private let place: InnerCallHandle
     /// Gives the answers to the caller.
     private let reader: Task<GRPCStatus, Never>
 
     fileprivate init(
-        _ server: HTTPServer, _ place: InnerPlace, _ request: InnerRequest,
+        _ server: HTTPServer, _ place: InnerCallHandle, _ request: InnerRequest,
         _ onMessage: @escaping @Sendable ([UInt8]) async -> Bool
     ) {
         self.place = place

@@ -14,11 +14,11 @@ struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
     /// Who the client is there; nil without TLS, and where nothing but the system's authorities is asked for.
     private(set) var files: TLSFiles?
     /// An operator in Kubernetes, which is reached by way of the API server; nil for an address of its own.
-    private(set) var place: OperatorPlace?
+    private(set) var place: OperatorLocation?
     /// Where objects are looked for; nil for the default.
     var namespace: String?
 
-    init(_ place: OperatorPlace, namespace: String?) {
+    init(_ place: OperatorLocation, namespace: String?) {
         self.description = "the operator in namespace \(place.namespace)"
         self.base = ""
         self.place = place

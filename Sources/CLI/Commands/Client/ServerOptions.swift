@@ -68,8 +68,8 @@ struct ServerOptions: ParsableArguments {
     /// - Parameter isPlugin: Whether kubectl has started this program: then the operator is meant, unless `--server` is given.
     func address(isPlugin: Bool = Caller.isPlugin) throws(CommandError) -> ServerAddress {
         if self.kubernetes || isPlugin && self.server == nil {
-            let place = OperatorPlace(
-                kubeconfig: self.kubeconfig.choice, namespace: self.operatorNamespace ?? OperatorPlace.standardNamespace)
+            let place = OperatorLocation(
+                kubeconfig: self.kubeconfig.choice, namespace: self.operatorNamespace ?? OperatorLocation.standardNamespace)
             return ServerAddress(place, namespace: self.namespace)
         }
         func value(_ given: String?, _ variable: String) -> String? {

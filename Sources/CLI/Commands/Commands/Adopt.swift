@@ -58,7 +58,7 @@ struct Adopt: ControllerCommand {
     @Option(name: .shortAndLong, help: ArgumentHelp("Print the spec alone.", valueName: "yaml"))
     var output: Form?
 
-    @OptionGroup(title: "Where members run, and what runs them") var place: AdoptPlaceOptions
+    @OptionGroup(title: "Where members run, and what runs them") var place: AdoptRuntimeOptions
     @OptionGroup(title: "Access to the etcd cluster") var access: AdoptAccessOptions
     @OptionGroup(title: "The controller") var controller: AdoptServerOptions
 
@@ -112,7 +112,7 @@ struct Adopt: ControllerCommand {
             credentials?.user = login
         }
         let shown = credentials
-        var place = ClusterPlace(
+        var place = RuntimeConfiguration(
             name: self.name, dataDirectory: absolutePath("data/\(self.name)"), host: "127.0.0.1",
             engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
         place.wantsClients = true

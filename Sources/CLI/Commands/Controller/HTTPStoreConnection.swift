@@ -72,7 +72,7 @@ struct HTTPStoreConnection: StoreConnection {
 
 extension S3Files {
     /// The files of a bucket, over the network.
-    convenience init(_ place: S3Place, environment: [String: String]) throws(BackupError) {
+    convenience init(_ place: S3Location, environment: [String: String]) throws(BackupError) {
         try self.init(place, environment: environment, over: HTTPStoreConnection())
     }
 }

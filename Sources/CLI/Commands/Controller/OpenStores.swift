@@ -10,12 +10,12 @@ final class OpenStores: BackupStores {
     static let shared = OpenStores()
 
     private struct State {
-        var files: [BackupPlace: any BackupFiles] = [:]
+        var files: [BackupLocation: any BackupFiles] = [:]
         /// The buckets of specs, by what URIs in them begin with.
-        var buckets: [String: S3Place] = [:]
+        var buckets: [String: S3Location] = [:]
     }
 
-    typealias Open = @Sendable (BackupPlace) throws(BackupError) -> any BackupFiles
+    typealias Open = @Sendable (BackupLocation) throws(BackupError) -> any BackupFiles
 
     private let open: Open
     private let state = Mutex(State())
@@ -24,7 +24,7 @@ final class OpenStores: BackupStores {
         self.open = open
     }
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         if case .s3(let bucket) = place { self.state.withLock { $0.buckets[bucket.uri] = bucket } }
         return try self.client(of: place)
     }
@@ -43,14 +43,14 @@ final class OpenStores: BackupStores {
         let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {
             $0.bucket == parts[2] && $0.credentialsSecret == nil
         }
-        var place = same ?? S3Place(bucket: String(parts[2]))
+        var place = same ?? S3Location(bucket: String(parts[2]))
         place.prefix = ""
         return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
     }
 
-    func reading(bucketOf place: S3Place) -> any BackupStores { OneBucket(stores: self, place: place) }
+    func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
 
-    fileprivate func client(of place: BackupPlace) throws(BackupError) -> any BackupFiles {
+    fileprivate func client(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         if let files = self.state.withLock({ $0.files[place] }) { return files }
         var files = try self.open(place)
         // In a bucket the open end of an archive is in pieces.
@@ -100,9 +100,9 @@ final class OpenStores: BackupStores {
 /// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.
 private struct OneBucket: BackupStores {
     let stores: OpenStores
-    let place: S3Place
+    let place: S3Location
 
-    func files(of place: BackupPlace) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         var whole = self.place

@@ -56,7 +56,7 @@ final class DrillConnector: EtcdConnector {
 
     /// A drill's clients come as root, who may write its keys.
     private static func login(for cluster: EtcdCluster) throws -> UserLogin? {
-        let places = Places(cluster)
+        let places = ClusterPaths(cluster)
         let file = cluster.spec.auth.map { places.rootPasswordFile($0) } ?? places.adopted?.passwordFile
         guard let path = file else { return nil }
         let password = try RootPasswords.read(InputFile.read(path), from: path)

@@ -115,7 +115,7 @@ enum DrillCopy {
             try await client.get(EtcdCluster.self, order.spec.clusterRef)
         }
         // The copy's controller reads the snapshot with what the spec says of its bucket.
-        if Places(cluster).backups.isInBucket { _ = try OpenStores.shared.files(of: Places(cluster).backups) }
+        if ClusterPaths(cluster).backups.isInBucket { _ = try OpenStores.shared.files(of: ClusterPaths(cluster).backups) }
         let newest = cluster.status.backup.lastSnapshot
         return (cluster, self.source(newest.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) }))
     }
@@ -126,7 +126,7 @@ enum DrillCopy {
         let stores = OpenStores.shared
         let everywhere = stores.disk(over: disk, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
         let all = SnapshotStores(buckets: stores, disk: everywhere)
-        let listing = try await all.open(Places(cluster, base: absolutePath(".")).backups).list()
+        let listing = try await all.open(ClusterPaths(cluster, base: absolutePath(".")).backups).list()
         let newest = listing.snapshots.last { $0.labels.cluster == name }
         return self.source(newest.map { ($0.uri, $0.contents.reached, $0.labels.takenAt, $0.sizeBytes) })
     }

@@ -41,7 +41,7 @@ struct Rehearsal: Sendable {
         // No controller of this host is to find the member.
         settings.portDirectory = "\(directory.path)/ports"
         let runtime = ProcessRuntime(disk: disk, clock: clock, settings: settings)
-        var cluster = ClusterPlace(name: "rehearsal", dataDirectory: directory.data, host: "127.0.0.1", engine: self.engine)
+        var cluster = RuntimeConfiguration(name: "rehearsal", dataDirectory: directory.data, host: "127.0.0.1", engine: self.engine)
         cluster.uid = Self.token
         try await runtime.checkEngine(of: cluster)
 
@@ -70,7 +70,7 @@ struct Rehearsal: Sendable {
         return report
     }
 
-    private func restore(into place: MemberPlace) async throws -> RestoreReport {
+    private func restore(into place: MemberLocation) async throws -> RestoreReport {
         let only = NewCluster.Member(name: Self.member, peerURLs: [place.peerURL])
         // No client has seen the scratch cluster, so its revisions stay as they are, and its keys can be compared.
         var request = RestoreRequest(
@@ -92,7 +92,7 @@ struct Rehearsal: Sendable {
     }
 
     private static func awaitLeader(
-        _ connection: any EtcdConnection, _ runtime: ProcessRuntime, _ cluster: ClusterPlace, _ clock: SystemClock
+        _ connection: any EtcdConnection, _ runtime: ProcessRuntime, _ cluster: RuntimeConfiguration, _ clock: SystemClock
     ) async throws -> StatusResponse? {
         let deadline = clock.uptime() + self.startTimeout
         while clock.uptime() < deadline {

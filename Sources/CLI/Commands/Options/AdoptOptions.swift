@@ -8,8 +8,8 @@ internal import Platform
 internal import Resources
 internal import YAML
 
-/// Where the new members of an adopted cluster run, and what runs them.
-struct AdoptPlaceOptions: ParsableArguments {
+/// The runtime and engine for the new members of an adopted cluster.
+struct AdoptRuntimeOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(

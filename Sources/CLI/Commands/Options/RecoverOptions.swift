@@ -72,7 +72,7 @@ struct RecoverOptions: ParsableArguments {
         let directories = stores.filter { BucketKind(uri: $0) == nil }.map { absolutePath($0) }
         // Where agents have the clusters' members.
         let clusters = ([beside] + directories).map { "\($0)/clusters" }
-        var places: [BackupPlace] = directories.map { .directory($0) }
+        var places: [BackupLocation] = directories.map { .directory($0) }
         for uri in stores {
             guard let kind = BucketKind(uri: uri) else { continue }
             let parts = uri.dropFirst(kind.uriPrefix.count).split(separator: "/", maxSplits: 1)
@@ -80,7 +80,7 @@ struct RecoverOptions: ParsableArguments {
                 throw ValidationError("--store takes \(kind.uriPrefix)BUCKET/PREFIX, not \"\(uri)\"")
             }
             let prefix = parts.dropFirst().joined().split(separator: "/").joined(separator: "/")
-            places.append(BackupPlace(kind, bucket: String(bucket), prefix: prefix))
+            places.append(BackupLocation(kind, bucket: String(bucket), prefix: prefix))
         }
         return RecoveryRun(
             isApproved: self.approve, replacesAuthorities: self.newAuthority,
@@ -97,7 +97,7 @@ struct RecoveryRun: Sendable, Hashable {
     /// The clusters that are meant; empty for all.
     var names: [String]
     var directories: [String]
-    var stores: [BackupPlace]
+    var stores: [BackupLocation]
     /// Spec files and directories.
     var specs: [String]
     var dataDirectory: String

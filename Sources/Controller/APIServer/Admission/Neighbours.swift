@@ -15,14 +15,14 @@ extension ObjectReader {
     package func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
         guard let new = new as? EtcdCluster else { return }
         // What relative paths of a cluster start at that no controller has seen yet.
-        let here = Places.canonical(".")
-        let places = Places(new, base: here)
-        let before = (old as? EtcdCluster).map { Places($0, base: here) }
+        let here = ClusterPaths.canonical(".")
+        let places = ClusterPaths(new, base: here)
+        let before = (old as? EtcdCluster).map { ClusterPaths($0, base: here) }
         let (isWhere, adoptsSame) = before.map { (places.isWhere($0), places.adoptsSame(as: $0)) } ?? (false, false)
         if isWhere, adoptsSame { return }
         var errors: [SpecError] = []
         for other in try await self.list(EtcdCluster.self).items where other.storeKey != new.storeKey {
-            var collisions = isWhere ? [] : places.collisions(with: Places(other, base: here))
+            var collisions = isWhere ? [] : places.collisions(with: ClusterPaths(other, base: here))
             if !adoptsSame, let collision = places.adoptionCollision(with: other) { collisions.append(collision) }
             errors += collisions.map { SpecError($0.field, $0.message) }
         }

@@ -100,7 +100,7 @@ struct SpecFolder {
         do {
             let reading = Manifest.read(try self.bytes(of: path), file: path)
             guard try self.disk.stat(path) == info else { return }
-            self.looks[path] = Look(info: info, seen: info, target: Places.canonical(path), reading: reading)
+            self.looks[path] = Look(info: info, seen: info, target: ClusterPaths.canonical(path), reading: reading)
             for warning in reading.warnings { self.log.warning("\(warning)") }
         } catch {
             var reading = ManifestReading()

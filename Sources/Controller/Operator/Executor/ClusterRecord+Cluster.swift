@@ -56,7 +56,7 @@ extension EtcdCluster {
 final class SentRecords: Sendable {
     struct Sent: Hashable {
         var record: ClusterRecord
-        var place: BackupPlace
+        var place: BackupLocation
     }
 
     private struct Seen {
@@ -91,7 +91,7 @@ final class SentRecords: Sendable {
 extension LiveExecutor {
     /// Keeps beside the members, and beside their snapshots, what a new controller needs if this one's memory is lost.
     func keepRecord(of cluster: EtcdCluster, _ observed: ObservedCluster) async {
-        let places = Places(cluster)
+        let places = ClusterPaths(cluster)
         // On Kubernetes everything of a cluster is in Kubernetes. A deleted one is not to be taken over.
         guard cluster.metadata.deletionTimestamp == nil, places.cluster.pods == nil,
             !observed.processes.isEmpty || observed.runtimeFailure != nil

@@ -55,7 +55,7 @@ final class Credentials: Sendable {
 
 extension LiveObserver {
     /// Looks at the cluster's authorities and certificate files, and finds what each member accepts.
-    func observeCertificates(of cluster: EtcdCluster, _ places: Places, _ observed: inout ObservedCluster) async {
+    func observeCertificates(of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: inout ObservedCluster) async {
         let usesTLS = cluster.spec.tls != nil || observed.processes.contains { $0.security != nil }
         guard usesTLS else { return }
         do {
@@ -122,7 +122,7 @@ extension LiveExecutor {
         case .removeAuthority(let id):
             try await self.authorities.remove(id, of: cluster)
         case .issueCertificates(let members, let ends):
-            let place = Places(cluster).cluster
+            let place = ClusterPaths(cluster).cluster
             let processes = try await self.runtime.members(of: place)
             for member in members {
                 let own = processes.first { $0.place.name == member }?.place.address ?? place.host

@@ -23,7 +23,7 @@ extension LiveExecutor {
             if action == .forget { await self.archives.end(cluster.storeKey) }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
-            var places = Places(cluster)
+            var places = ClusterPaths(cluster)
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
             return try await self.attempt(action, places, progress)
         } catch let error as RuntimeError {
@@ -40,7 +40,7 @@ extension LiveExecutor {
         }
     }
 
-    private func attempt(_ action: Action, _ places: Places, _ report: @escaping Report) async throws -> Outcome {
+    private func attempt(_ action: Action, _ places: ClusterPaths, _ report: @escaping Report) async throws -> Outcome {
         switch action {
         case .provision(let members, let hosts, let security):
             guard places.cluster.runtime == .pods else {
@@ -101,7 +101,7 @@ extension LiveExecutor {
     }
 
     /// Pods take seconds to come up: they do so side by side, each to its end.
-    private func provisionPods(_ members: [String], _ security: MemberSecurity?, _ places: Places) async throws {
+    private func provisionPods(_ members: [String], _ security: MemberSecurity?, _ places: ClusterPaths) async throws {
         let failures = await withTaskGroup(of: RuntimeError?.self) { group in
             for member in members {
                 group.addTask {
@@ -168,7 +168,7 @@ extension LiveExecutor {
     }
 
     /// Starts members side by side: a new cluster elects its first leader only once a majority runs.
-    private func start(_ members: [MemberStart], _ places: Places) async throws {
+    private func start(_ members: [MemberStart], _ places: ClusterPaths) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for member in members {
                 group.addTask {
@@ -180,7 +180,7 @@ extension LiveExecutor {
         }
     }
 
-    private func stop(_ members: [String], _ grace: Duration, _ places: Places) async throws {
+    private func stop(_ members: [String], _ grace: Duration, _ places: ClusterPaths) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for member in members {
                 group.addTask { try await self.runtime.stop(member, of: places.cluster, grace: grace) }
@@ -199,7 +199,7 @@ extension LiveExecutor {
     // MARK: Snapshots
 
     /// Leaves its snapshots to the next cluster of the name, as far as the store lets it.
-    private func release(_ places: Places) async {
+    private func release(_ places: ClusterPaths) async {
         let store = self.store(places.backups)
         await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
         self.listings.change(places.backups)
@@ -207,7 +207,7 @@ extension LiveExecutor {
     }
 
     private func takeSnapshot(
-        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: Places, _ report: @escaping Report
+        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, _ report: @escaping Report
     ) async throws -> SnapshotManifest {
         defer { self.listings.change(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
@@ -240,8 +240,8 @@ extension LiveExecutor {
 
 }
 
-extension ClusterPlace {
-    fileprivate func running(_ engine: EngineChoice) -> ClusterPlace {
+extension RuntimeConfiguration {
+    fileprivate func running(_ engine: EngineChoice) -> RuntimeConfiguration {
         var place = self
         place.engine = engine
         return place

@@ -10,7 +10,7 @@ extension LiveExecutor {
 
     /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
-    func resolve(_ question: TargetQuestion, _ places: Places, _ report: @escaping Report) async throws -> TargetResolution {
+    func resolve(_ question: TargetQuestion, _ places: ClusterPaths, _ report: @escaping Report) async throws -> TargetResolution {
         let (disk, name) = (self.disk(for: places), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
@@ -41,7 +41,7 @@ extension LiveExecutor {
     }
 
     /// A cluster with keys of its own reads all of its bucket with them, never with the controller's.
-    private func disk(for places: Places) -> any Disk {
+    private func disk(for places: ClusterPaths) -> any Disk {
         guard case .s3(let place) = places.backups, place.credentialsSecret != nil, let disk = self.disk as? BackupDisk else {
             return self.disk
         }
@@ -50,7 +50,7 @@ extension LiveExecutor {
 
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
     func restore(
-        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: Places, _ report: @escaping Report
+        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths, _ report: @escaping Report
     ) async throws {
         let disk = self.disk(for: places)
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
@@ -83,7 +83,7 @@ extension LiveExecutor {
         try? await self.discardStagedData(places)
     }
 
-    func discardStagedData(_ places: Places) async throws {
+    func discardStagedData(_ places: ClusterPaths) async throws {
         let disk = self.disk
         try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
     }

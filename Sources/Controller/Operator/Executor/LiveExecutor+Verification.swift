@@ -11,7 +11,7 @@ internal import WALArchive
 
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
-    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places) async throws -> SnapshotProof {
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths) async throws -> SnapshotProof {
         let path = try SnapshotLocation.parse(manifest.uri).path
         let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
         return try await blocking {
@@ -37,7 +37,7 @@ extension LiveExecutor {
 
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
     private static func checkArchive(
-        after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: Places, _ disk: any Disk,
+        after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ disk: any Disk,
         _ proof: inout SnapshotProof
     ) {
         do {
@@ -80,7 +80,7 @@ extension LiveExecutor {
     }
 
     /// What a member says of its keys, to prove the snapshot by that it is about to send; nil where it does not tell.
-    func memberHash(at revision: Int64, _ endpoint: String, _ places: Places) async -> MemberHash? {
+    func memberHash(at revision: Int64, _ endpoint: String, _ places: ClusterPaths) async -> MemberHash? {
         guard places.comparesKeys else { return nil }
         // It reads all keys.
         let connection = self.connect([endpoint], timeout: .seconds(60))

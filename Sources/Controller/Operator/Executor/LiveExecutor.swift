@@ -12,7 +12,7 @@ public import WALArchive
 public struct LiveExecutor: ActionExecutor {
     let runtime: any Runtime
     let connector: any EtcdConnector
-    let store: @Sendable (BackupPlace) -> any SnapshotStore
+    let store: @Sendable (BackupLocation) -> any SnapshotStore
     let listings: RemoteListings
     let archiveListings: ArchiveListings
     let archives: LogArchives
@@ -37,7 +37,7 @@ public struct LiveExecutor: ActionExecutor {
     ///   - metrics: Nil where members are not to be asked for their figures.
     ///   - boundsStoreWaits: False to wait for backup stores without a limit, as a deterministic simulation must.
     public init(
-        runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupPlace) -> any SnapshotStore,
+        runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupLocation) -> any SnapshotStore,
         archives: LogArchives,
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
         metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
@@ -59,7 +59,7 @@ extension LiveObserver {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var observed = ObservedCluster()
         let beganAt = self.clock.now()
-        var places = Places(cluster)
+        var places = ClusterPaths(cluster)
         if self.wantsClients(of: cluster) { places.cluster.wantsClients = true }
         do {
             observed.processes = try await self.runtime.members(of: places.cluster)
@@ -98,7 +98,7 @@ extension LiveObserver {
         return observed
     }
 
-    private func observeSnapshots(_ places: Places, _ observed: inout ObservedCluster) async {
+    private func observeSnapshots(_ places: ClusterPaths, _ observed: inout ObservedCluster) async {
         let (store, owner) = (self.store(places.backups), places.snapshotOwner)
         let look = await self.listings(places.backups).look(at: places.backups, for: owner) { () throws(BackupError) in
             try await store.list(of: owner)
@@ -110,7 +110,7 @@ extension LiveObserver {
 
     /// Archives the leader's log, since the leader is the first to know what is committed.
     private func archive(
-        of cluster: EtcdCluster, _ places: Places, _ observed: ObservedCluster, _ observedAt: Timestamp
+        of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp
     ) async -> ArchiveObservation? {
         guard let spec = cluster.spec.backup?.archive, observed.snapshots?.conflict == nil else {
             return await self.archives.state(of: cluster.storeKey, following: nil)
@@ -135,7 +135,7 @@ extension LiveObserver {
 
     /// What a member says of its log under a leader that is none of ours; nil while it lacks something that the leader had
     /// committed. It is asked after the leader: what it has then is all that was committed when the look began.
-    func follower(_ place: MemberPlace, of leader: StatusResponse) async -> StatusResponse? {
+    func follower(_ place: MemberLocation, of leader: StatusResponse) async -> StatusResponse? {
         let status = try? await self.connect([place.clientURL], timeout: Self.probeTimeout).status()
         guard let status, status.header.clusterID == leader.header.clusterID, status.raftIndex >= leader.raftIndex else {
             return nil
@@ -160,7 +160,7 @@ extension LiveObserver {
         }
     }
 
-    private func probe(_ place: MemberPlace) async -> MemberProbe {
+    private func probe(_ place: MemberLocation) async -> MemberProbe {
         let connection = self.connect([place.clientURL], timeout: Self.probeTimeout)
         do {
             return MemberProbe(name: place.name, status: try await connection.status())

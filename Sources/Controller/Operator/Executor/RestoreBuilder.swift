@@ -9,7 +9,7 @@ internal import WALArchive
 /// Builds the database that a ``TargetQuestion`` asks for, in the work directory of ``StagedData``. Previews and restores use
 /// the same code, so a plan and its result agree. Every call blocks, and changes no source.
 struct RestoreBuilder {
-    let places: Places
+    let places: ClusterPaths
     let staged: StagedData
     let disk: any Disk
     let progress: ProgressReport?
@@ -161,7 +161,7 @@ struct RestoreBuilder {
     }
 }
 
-extension Places {
+extension ClusterPaths {
     /// Where the cluster's WAL archives are read. Where the store is a bucket, this host has the newest entries.
     var archiveRoots: [String] { self.spool == self.archives ? [self.archives] : [self.archives, self.spool] }
 

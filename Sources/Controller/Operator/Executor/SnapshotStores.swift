@@ -22,13 +22,13 @@ public struct SnapshotStores: Sendable {
         self.freeBytes = freeBytes
     }
 
-    public func open(_ place: BackupPlace) -> any SnapshotStore {
+    public func open(_ place: BackupLocation) -> any SnapshotStore {
         guard case .directory(let path) = place else { return self.openBucket(place) }
         return DirectorySnapshotStore(
             path: path, disk: self.disk, known: self.known, freeBytes: self.freeBytes, inspect: SnapshotInspector.inspect)
     }
 
-    private func openBucket(_ place: BackupPlace) -> any SnapshotStore {
+    private func openBucket(_ place: BackupLocation) -> any SnapshotStore {
         do throws(BackupError) {
             guard let files = try self.buckets?.files(of: place) else {
                 throw BackupError(.refused, "\(place.path): there are no buckets here")

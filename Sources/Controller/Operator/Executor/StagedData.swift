@@ -14,7 +14,7 @@ struct StagedData {
     /// A cancelled build may still be running when the next one starts, so each has a work directory of its own.
     private let workName = "work-\(String(UInt64.random(in: .min ... .max), radix: 16))"
 
-    init(_ cluster: ClusterPlace, disk: any Disk) {
+    init(_ cluster: RuntimeConfiguration, disk: any Disk) {
         self.parent = cluster.dataDirectory
         self.directory = "\(cluster.dataDirectory)/.restore"
         self.disk = disk

@@ -48,7 +48,7 @@ final class FigureWatch: Sendable {
     /// The last figures of members, by name. Has those asked whose figures are old.
     /// - Parameter credentials: What to show at a client URL.
     func look(
-        at members: [MemberProcess], of place: ClusterPlace, _ credentials: (_ endpoint: String) -> ClientCredentials?
+        at members: [MemberProcess], of place: RuntimeConfiguration, _ credentials: (_ endpoint: String) -> ClientCredentials?
     ) -> [String: MemberFigures] {
         let (cluster, now, uptime) = (Self.key(place), self.clock.now(), self.clock.uptime())
         let names = Set(members.map(\.place.name))
@@ -82,11 +82,11 @@ final class FigureWatch: Sendable {
         return self.seen.withLock { all in (all[cluster] ?? [:]).compactMapValues { $0.figures(since: now - uptime) } }
     }
 
-    func forget(_ cluster: ClusterPlace) {
+    func forget(_ cluster: RuntimeConfiguration) {
         self.seen.withLock { $0[Self.key(cluster)] = nil }
     }
 
-    private static func key(_ cluster: ClusterPlace) -> String { "\(cluster.key)/\(cluster.uid)" }
+    private static func key(_ cluster: RuntimeConfiguration) -> String { "\(cluster.key)/\(cluster.uid)" }
 
     private func ask(_ read: @escaping @Sendable () async -> [UInt8]?) async -> [UInt8]? {
         let (clock, answer) = (self.clock, Task { await read() })

@@ -39,7 +39,7 @@ final class ArchiveListings: Sendable {
         self.clock = clock
     }
 
-    func listing(of places: Places, _ snapshots: [SnapshotManifest], loss: LostLog?) async -> ArchiveListing {
+    func listing(of places: ClusterPaths, _ snapshots: [SnapshotManifest], loss: LostLog?) async -> ArchiveListing {
         let key = Key(root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.cluster.clusterID, loss: loss)
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
         let isDue = self.entries.withLock { entries in
@@ -74,7 +74,7 @@ final class ArchiveListings: Sendable {
     }
 
     /// The last listing, for when the store does not respond.
-    func lastListing(of places: Places) -> ArchiveListing {
+    func lastListing(of places: ClusterPaths) -> ArchiveListing {
         var listing = self.entries.withLock { $0[places.cluster.uid]?.listing } ?? ArchiveListing()
         listing.isCurrent = false
         return listing

@@ -51,7 +51,7 @@ final class DataWatch: Sendable {
 
     /// The last comparison; nil where there was none. Begins another one when it is time.
     func look(
-        at cluster: ClusterPlace, _ observed: ObservedCluster, _ questions: Questions
+        at cluster: RuntimeConfiguration, _ observed: ObservedCluster, _ questions: Questions
     ) -> DataComparison? {
         guard let membership = observed.membership else { return self.seen.withLock { $0[Self.key(cluster)]?.last } }
         let (key, uptime) = (Self.key(cluster), self.clock.uptime())
@@ -77,11 +77,11 @@ final class DataWatch: Sendable {
         return last
     }
 
-    func forget(_ cluster: ClusterPlace) {
+    func forget(_ cluster: RuntimeConfiguration) {
         self.seen.withLock { $0[Self.key(cluster)] = nil }
     }
 
-    private static func key(_ cluster: ClusterPlace) -> String { "\(cluster.key)/\(cluster.uid)" }
+    private static func key(_ cluster: RuntimeConfiguration) -> String { "\(cluster.key)/\(cluster.uid)" }
 
     private func end(_ comparison: DataComparison, _ cluster: String, _ begin: Duration) {
         let now = self.clock.uptime()
@@ -186,7 +186,7 @@ extension LiveExecutor {
     }
 
     /// Adds the results of the last comparisons, and begins those that are due.
-    func compareData(of cluster: ClusterPlace, _ observed: inout ObservedCluster) {
+    func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster) {
         let questions = DataWatch.Questions(
             hash: { voter, revision in
                 let connection = self.connect([voter.endpoint], timeout: DataWatch.patience)

@@ -27,7 +27,7 @@ private struct Answer: Sendable {
 
 extension LiveObserver {
     /// Finds what the members of the adopted cluster accept; nil where none is or was adopted.
-    func adoption(of cluster: EtcdCluster, _ places: Places, _ observed: ObservedCluster) async -> Adoption? {
+    func adoption(of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster) async -> Adoption? {
         guard let spec = places.adopted else { return nil }
         var adoption = Adoption(spec: spec)
         do throws(ActionError) {

@@ -36,7 +36,7 @@ extension LiveObserver {
     }
 
     /// Adds to the old members who is connected to them, if somebody wants to know.
-    func addClients(_ place: ClusterPlace, _ observed: inout ObservedCluster) async {
+    func addClients(_ place: RuntimeConfiguration, _ observed: inout ObservedCluster) async {
         guard place.wantsClients == true, let seen = observed.adopted, !seen.members.isEmpty else { return }
         let found = (try? await self.runtime.found(for: place)) ?? []
         guard found.contains(where: { $0.clients != nil }) else { return }

@@ -11,8 +11,8 @@ public import WALArchive
 public struct LiveObserver: ClusterObserver {
     let runtime: any RuntimeReader
     private let connector: any EtcdConnector
-    let store: @Sendable (BackupPlace) -> any SnapshotReader
-    let listings: @Sendable (BackupPlace) -> RemoteListings
+    let store: @Sendable (BackupLocation) -> any SnapshotReader
+    let listings: @Sendable (BackupLocation) -> RemoteListings
     let archives: any ArchiveReader
     let authorities: any CertificateReader
     /// What to show members, by client URL; anew at each look at a cluster.
@@ -30,7 +30,7 @@ public struct LiveObserver: ClusterObserver {
     /// - Parameter archives: Of these only what they last found is read.
     public init(
         runtime: any RuntimeReader, connector: any EtcdConnector,
-        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader, archives: LogArchives,
+        store: @escaping @Sendable (BackupLocation) -> any SnapshotReader, archives: LogArchives,
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
     ) {
         // A person who asks wants to see what is there now, and waits longer for a directory than the controller does.
@@ -44,8 +44,8 @@ public struct LiveObserver: ClusterObserver {
 
     fileprivate init(
         runtime: any RuntimeReader, connector: any EtcdConnector,
-        store: @escaping @Sendable (BackupPlace) -> any SnapshotReader,
-        listings: @escaping @Sendable (BackupPlace) -> RemoteListings,
+        store: @escaping @Sendable (BackupLocation) -> any SnapshotReader,
+        listings: @escaping @Sendable (BackupLocation) -> RemoteListings,
         archives: any ArchiveReader, authorities: any CertificateReader, credentials: Credentials, clock: any WallClock,
         clientLooks: ClientLooks?
     ) {
@@ -61,12 +61,12 @@ public struct LiveObserver: ClusterObserver {
     }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
-        (try? await self.runtime.unusedMarks(of: Places(cluster).cluster)) ?? []
+        (try? await self.runtime.unusedMarks(of: ClusterPaths(cluster).cluster)) ?? []
     }
 
     public func engineRefusal(of cluster: EtcdCluster) async -> String? {
         do throws(RuntimeError) {
-            try await self.runtime.checkEngine(of: Places(cluster).cluster)
+            try await self.runtime.checkEngine(of: ClusterPaths(cluster).cluster)
             return nil
         } catch {
             return error.message
@@ -76,13 +76,13 @@ public struct LiveObserver: ClusterObserver {
     /// Adds members that still serve clients though somebody deleted their directories. Without a place they would pass for
     /// members that are gone.
     func addDisplaced(
-        to processes: inout [MemberProcess], _ cluster: EtcdCluster, _ place: ClusterPlace
+        to processes: inout [MemberProcess], _ cluster: EtcdCluster, _ place: RuntimeConfiguration
     ) async throws(RuntimeError) {
         let placed = Set(processes.map(\.place.name))
         let missing = cluster.status.members.filter { $0.pid != nil && $0.host.isEmpty && !placed.contains($0.name) }
         guard !missing.isEmpty else { return }
         let known = missing.map {
-            MemberPlace(name: $0.name, clientURL: $0.endpoint, peerURL: $0.peerURL, dataDirectory: $0.dataDirectory)
+            MemberLocation(name: $0.name, clientURL: $0.endpoint, peerURL: $0.peerURL, dataDirectory: $0.dataDirectory)
         }
         processes += try await self.runtime.displaced(known, of: place)
         processes.sort { $0.place.name < $1.place.name }
@@ -143,7 +143,7 @@ extension LiveExecutor {
             observed.authorities = nil
             observed.authorityFailure = unsynchronized
         }
-        let place = Places(cluster).cluster
+        let place = ClusterPaths(cluster).cluster
         observed.figures = self.figures.look(at: observed.processes, of: place) { self.credentials[$0] }
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
@@ -174,26 +174,26 @@ extension LiveExecutor {
 private struct ClaimingRuntimeReader: RuntimeReader {
     let runtime: any Runtime
 
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime.tend(cluster)
     }
-    func displaced(_ known: [MemberPlace], of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime.displaced(known, of: cluster)
     }
-    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) { try await self.runtime.checkEngine(of: cluster) }
-    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] {
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) { try await self.runtime.checkEngine(of: cluster) }
+    func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] {
         try await self.runtime.strangers(of: cluster)
     }
-    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         try await self.runtime.unusedMarks(of: cluster)
     }
-    func takenNames(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         try await self.runtime.takenNames(of: cluster)
     }
-    func hosts(for cluster: ClusterPlace) async -> [Host] { await self.runtime.hosts(for: cluster) }
-    func removed(of cluster: ClusterPlace) async -> RemovedListing? { await self.runtime.removed(of: cluster) }
-    func volumes(of cluster: ClusterPlace) async -> VolumeSight? { await self.runtime.volumes(of: cluster) }
-    func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    func hosts(for cluster: RuntimeConfiguration) async -> [Host] { await self.runtime.hosts(for: cluster) }
+    func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { await self.runtime.removed(of: cluster) }
+    func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? { await self.runtime.volumes(of: cluster) }
+    func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         try await self.runtime.found(for: cluster)
     }
 }

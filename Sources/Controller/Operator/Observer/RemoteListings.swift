@@ -91,12 +91,12 @@ package final class RemoteListings: Sendable {
     }
 
     /// Says that this controller has changed a store, or tried to: it is asked again at the next look.
-    func change(_ place: BackupPlace) {
+    func change(_ place: BackupLocation) {
         self.state.withLock { $0.changes[place.path, default: 0] += 1 }
     }
 
     /// What a cluster has in a store.
-    func look(at place: BackupPlace, for owner: SnapshotOwner, _ list: @escaping List) async -> Look {
+    func look(at place: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Look {
         let key = Key(path: place.path, uid: owner.uid)
         if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
             await self.wait(atMost: patience) {

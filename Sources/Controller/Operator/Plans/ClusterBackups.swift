@@ -14,7 +14,7 @@ extension ClusterPlans {
         guard let snapshots = input.observed.snapshots?.snapshots, !snapshots.isEmpty else {
             return BackupAccount.report(input)
         }
-        let source = Places(input.cluster).backupSource(snapshots, current: cluster.status.clusterID)
+        let source = ClusterPaths(input.cluster).backupSource(snapshots, current: cluster.status.clusterID)
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
             return (segments: reader.contents.segments, failures: reader.unreadableRoots)

@@ -39,7 +39,7 @@ private struct UndeleteWork: Sendable {
     private static let page = 500
 
     private var disk: any Disk { self.executor.disk }
-    private var places: Places { Places(self.cluster) }
+    private var places: ClusterPaths { ClusterPaths(self.cluster) }
 
     /// The member that is asked, and what it said.
     private struct Source {

@@ -13,7 +13,7 @@ extension ModelCluster {
         var nodes: [Node] = []
         for (offset, name) in names.enumerated() {
             let port = 2379 + offset * 10
-            let place = MemberPlace(
+            let place = MemberLocation(
                 name: name, clientURL: "http://10.0.0.5:\(port)", peerURL: "http://10.0.0.5:\(port + 1)",
                 dataDirectory: "/var/lib/\(name)")
             var node = Node(place: place)
@@ -71,7 +71,7 @@ extension ModelCluster.Node {
     /// A member of an adopted cluster, as it was seen.
     init(_ member: AdoptedMember, of clusterID: UInt64) {
         let id = String(member.entry.id, radix: 16)
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: member.entry.name.isEmpty ? "member-\(id)" : member.entry.name, clientURL: member.endpoint,
             peerURL: member.entry.peerURLs.first ?? "", dataDirectory: "")
         self.init(place: place)

@@ -151,7 +151,7 @@ extension ModelCluster {
 
     private mutating func provision(_ member: String, _ host: String?, _ security: MemberSecurity?) {
         guard self[node: member] == nil else { return }
-        var place = MemberPlace(
+        var place = MemberLocation(
             name: member, clientURL: "http://127.0.0.1:\(self.nextPort)", peerURL: "http://127.0.0.1:\(self.nextPort + 1)",
             dataDirectory: "\(self.dataDirectory)/\(member)/data")
         self.nextPort += 2

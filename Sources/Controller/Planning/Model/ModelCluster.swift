@@ -12,7 +12,7 @@ public import Runtimes
 public struct ModelCluster: Sendable, Hashable {
     /// One member's place, process and data.
     public struct Node: Sendable, Hashable {
-        public var place: MemberPlace
+        public var place: MemberLocation
         public var pid: Int32?
         public var data: DataState = .empty
         /// Which cluster the data is of, and under which member id.

@@ -26,7 +26,7 @@ extension DecisionBuilder {
 
     /// Why backups would be lost with the operator's pod; nil if they would not.
     var ephemeralStore: String? {
-        guard case .directory(let path) = Places(self.cluster).backups,
+        guard case .directory(let path) = ClusterPaths(self.cluster).backups,
             self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
         else { return nil }
         return "\(path) is not on a persistent volume of the operator, and is lost with its pod"

@@ -5,7 +5,7 @@ internal import Synchronization
 /// Calls a member makes to itself as a client would: for the JSON gateway, elections and locks. They take the way of all calls,
 /// but for the network. `who` is the one whose call it serves.
 struct OwnCalls: Sendable {
-    private let place = ServerPlace()
+    private let place = WeakServer()
     /// Whether the client would rather get an error than wait while there is no leader.
     var requiresLeader = false
     /// The value of `grpc-timeout` for each call.
@@ -53,8 +53,8 @@ struct OwnCalls: Sendable {
     func send(_ batch: ReplyBatch) { (try? self.server())?.send(batch) }
 }
 
-/// Where the calls' server is. It keeps the server no longer than its owner does.
-private final class ServerPlace: Sendable {
+/// A weak reference to the server that handles the member's own calls.
+private final class WeakServer: Sendable {
     struct Reference {
         weak var server: HTTPServer?
     }

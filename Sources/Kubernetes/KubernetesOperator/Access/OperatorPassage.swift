@@ -4,8 +4,8 @@ internal import KubernetesClient
 internal import NIOHTTP1
 internal import YAML
 
-/// An operator in Kubernetes, as a command line names it.
-package struct OperatorPlace: Sendable, Hashable {
+/// The kubeconfig and namespace of an operator, from the command line.
+package struct OperatorLocation: Sendable, Hashable {
     /// Where `manifests/install.yaml` puts it.
     package static let standardNamespace = "quorate-system"
 
@@ -38,7 +38,7 @@ package final class OperatorPassage: Sendable {
 
     package var http: HTTPClient { self.server.http }
 
-    package static func open(_ place: OperatorPlace) async throws(CommandError) -> OperatorPassage {
+    package static func open(_ place: OperatorLocation) async throws(CommandError) -> OperatorPassage {
         let server = HTTPKubernetesConnection(try place.kubeconfig.access().access)
         let path = KubernetesKind.secret.path(namespace: place.namespace, name: ConsoleKey.secret)
         do throws(KubernetesError) {
@@ -68,7 +68,7 @@ package final class OperatorPassage: Sendable {
     }
 
     private static func explained(
-        _ error: KubernetesError, _ place: OperatorPlace, _ server: HTTPKubernetesConnection
+        _ error: KubernetesError, _ place: OperatorLocation, _ server: HTTPKubernetesConnection
     ) -> CommandError {
         switch error.code {
         case .notFound:

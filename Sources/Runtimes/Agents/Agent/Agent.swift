@@ -172,7 +172,7 @@ public struct Agent: Service {
     }
 
     /// A cluster's place here, whatever the controller says of directories and programs.
-    private func place(_ request: AgentRequest) throws(RuntimeError) -> ClusterPlace {
+    private func place(_ request: AgentRequest) throws(RuntimeError) -> RuntimeConfiguration {
         guard var place = request.cluster else { throw RuntimeError(.other, "the call names no cluster") }
         let name = "\(place.namespace).\(place.name)"
         guard !name.contains("/"), !name.hasPrefix("."), !place.uid.isEmpty else {

@@ -14,21 +14,21 @@ struct ClusterFiles: Sendable {
     /// Where data is until it is whole, in the member's own directory.
     private static let received = "received"
 
-    func list(_ path: String, of cluster: ClusterPlace) async throws(RuntimeError) -> [String]? {
+    func list(_ path: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String]? {
         try await self.runtime.requireOwn(path, of: cluster)
         return try await self.onDisk { (disk) throws(DiskError) in
             try disk.stat(path)?.isDirectory == true ? disk.list(path) : nil
         }
     }
 
-    func stat(_ path: String, of cluster: ClusterPlace) async throws(RuntimeError) -> FoundFile? {
+    func stat(_ path: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> FoundFile? {
         try await self.runtime.requireOwn(path, of: cluster)
         return try await self.onDisk { (disk) throws(DiskError) in
             try disk.stat(path).map { FoundFile(isDirectory: $0.isDirectory, size: $0.size, modified: $0.modified) }
         }
     }
 
-    func read(_ path: String, at offset: Int64, count: Int, of cluster: ClusterPlace) async throws(RuntimeError) -> [UInt8] {
+    func read(_ path: String, at offset: Int64, count: Int, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [UInt8] {
         try await self.runtime.requireOwn(path, of: cluster)
         guard offset >= 0, count >= 0 else { throw RuntimeError(.other, "\(path): there is no part at \(offset)") }
         return try await self.onDisk { (disk) throws(DiskError) in
@@ -40,7 +40,7 @@ struct ClusterFiles: Sendable {
 
     /// Writes part of a file that becomes part of a member's data.
     func receive(
-        _ bytes: [UInt8], for member: String, at path: String, _ offset: Int64, isFirst: Bool, of cluster: ClusterPlace
+        _ bytes: [UInt8], for member: String, at path: String, _ offset: Int64, isFirst: Bool, of cluster: RuntimeConfiguration
     ) async throws(RuntimeError) {
         let isPlain = path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
             !$0.isEmpty && !$0.hasPrefix(".")
@@ -60,7 +60,7 @@ struct ClusterFiles: Sendable {
 
     /// Puts received data in place of a member's.
     func fill(
-        _ member: String, from origin: DataOrigin, report: RestoredData, of cluster: ClusterPlace
+        _ member: String, from origin: DataOrigin, report: RestoredData, of cluster: RuntimeConfiguration
     ) async throws(RuntimeError) {
         let received = "\(cluster.dataDirectory)/\(member)/\(Self.received)"
         try await self.runtime.fill(member, of: cluster, from: origin, with: received, report: report)

@@ -141,8 +141,8 @@ extension ObjectStore {
         }
     }
 
-    private func places(on host: String) async throws(ObjectStoreError) -> [PlacesRecord] {
-        try await self.list(PlacesRecord.self, prefix: "\(PlacesRecord.keyPrefix)\(host)/").items
+    private func places(on host: String) async throws(ObjectStoreError) -> [MemberLocationsRecord] {
+        try await self.list(MemberLocationsRecord.self, prefix: "\(MemberLocationsRecord.keyPrefix)\(host)/").items
     }
 
     /// After an interrupted try it is there.

@@ -71,7 +71,7 @@ package struct AgentLink: Sendable {
 
     /// - Parameter acts: Whether to call as the controller that leads. Who only looks does not: then the agent changes nothing.
     package func ask<Value: Decodable & Sendable>(
-        _ call: AgentCall, of cluster: ClusterPlace?, as type: Value.Type, acts: Bool = true, bytes: [UInt8] = [],
+        _ call: AgentCall, of cluster: RuntimeConfiguration?, as type: Value.Type, acts: Bool = true, bytes: [UInt8] = [],
         timeout: Duration? = nil
     ) async throws(RuntimeError) -> Value {
         do throws(RuntimeError) {
@@ -86,7 +86,7 @@ package struct AgentLink: Sendable {
 
     // MARK: Members
 
-    package func members(of cluster: ClusterPlace, acts: Bool) async throws(RuntimeError) -> [MemberProcess] {
+    package func members(of cluster: RuntimeConfiguration, acts: Bool) async throws(RuntimeError) -> [MemberProcess] {
         try await self.ask(.members, of: cluster, as: [MemberProcess].self, acts: acts).map { member in
             var member = member
             member.place = self.here(member.place)
@@ -94,20 +94,20 @@ package struct AgentLink: Sendable {
         }
     }
 
-    package func removed(of cluster: ClusterPlace) async throws(RuntimeError) -> RemovedListing? {
+    package func removed(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> RemovedListing? {
         guard var listing = try await self.ask(.removed, of: cluster, as: RemovedListing?.self, acts: false) else { return nil }
         for index in listing.data.indices { listing.data[index].path = self.here(listing.data[index].path) }
         return listing
     }
 
     package func provision(
-        _ member: String, of cluster: ClusterPlace, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ member: String, of cluster: RuntimeConfiguration, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation {
         self.here(
-            try await self.ask(.provision(member: member, security: security), of: cluster, as: MemberPlace.self))
+            try await self.ask(.provision(member: member, security: security), of: cluster, as: MemberLocation.self))
     }
 
-    func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         try await self.ask(.found, of: cluster, as: [FoundProcess].self, acts: false).map { process in
             var process = process
             process.host = self.name
@@ -116,32 +116,32 @@ package struct AgentLink: Sendable {
     }
 
     func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace {
-        self.here(try await self.ask(.takeOver(process: process, member: member), of: cluster, as: MemberPlace.self))
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation {
+        self.here(try await self.ask(.takeOver(process: process, member: member), of: cluster, as: MemberLocation.self))
     }
 
     package func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess {
         var process = try await self.ask(.start(member: member, options: options), of: cluster, as: MemberProcess.self)
         process.place = self.here(process.place)
         return process
     }
 
-    package func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) {
+    package func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
         _ = try await self.ask(
             .stop(member: member, grace: grace), of: cluster, as: Done.self, timeout: grace + AgentClient.changeTimeout)
     }
 
-    package func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
+    package func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         try await self.ask(.retire(member: member, label: label), of: cluster, as: String?.self).map { self.here($0) }
     }
 
     /// A path of the agent's machine, as it is known here.
     private func here(_ path: String) -> String { "\(HostPath(host: self.name, path: path))" }
 
-    private func here(_ place: MemberPlace) -> MemberPlace {
+    private func here(_ place: MemberLocation) -> MemberLocation {
         var place = place
         place.dataDirectory = self.here(place.dataDirectory)
         place.host = self.name
@@ -152,7 +152,7 @@ package struct AgentLink: Sendable {
 
     /// See ``Runtime/needsData(_:of:from:)``. The data is made here, where snapshots and archives are, and then sent.
     package func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, through caller: AgentCaller
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, through caller: AgentCaller
     ) async throws(RuntimeError) -> DataWish? {
         let need = try await self.ask(.needsData(member: member, origin: origin), of: cluster, as: DataNeed.self)
         guard need.isNeeded else { return nil }
@@ -166,7 +166,7 @@ package struct AgentLink: Sendable {
 
     /// Sends a directory of data, and has the agent put it in place.
     package func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData,
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData,
         through caller: AgentCaller
     ) async throws(RuntimeError) {
         var isFirst = true
@@ -197,22 +197,22 @@ package struct AgentLink: Sendable {
 
     // See ``RemoteFiles``. They block, and must not be called on an event loop or in the cooperative pool.
 
-    package func list(_ place: HostPath, of cluster: ClusterPlace) throws(DiskError) -> [String] {
+    package func list(_ place: HostPath, of cluster: RuntimeConfiguration) throws(DiskError) -> [String] {
         try self.wait(place, cluster, .list(path: place.path), [String]?.self).value ?? []
     }
 
-    package func stat(_ place: HostPath, of cluster: ClusterPlace) throws(DiskError) -> FileInfo? {
+    package func stat(_ place: HostPath, of cluster: RuntimeConfiguration) throws(DiskError) -> FileInfo? {
         try self.wait(place, cluster, .stat(path: place.path), FoundFile?.self).value.map {
             FileInfo(isDirectory: $0.isDirectory, size: $0.size, modified: $0.modified)
         }
     }
 
-    package func read(_ place: HostPath, of cluster: ClusterPlace, at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+    package func read(_ place: HostPath, of cluster: RuntimeConfiguration, at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
         try self.wait(place, cluster, .read(path: place.path, offset: offset, count: count), Done.self).bytes
     }
 
     private func wait<Value: Decodable>(
-        _ place: HostPath, _ cluster: ClusterPlace, _ call: AgentCall, _ type: Value.Type
+        _ place: HostPath, _ cluster: RuntimeConfiguration, _ call: AgentCall, _ type: Value.Type
     ) throws(DiskError) -> (value: Value, bytes: [UInt8]) {
         do throws(RuntimeError) {
             return try self.client.wait(AgentRequest(term: self.term, cluster: cluster, call: call), as: type)
@@ -242,7 +242,7 @@ extension Disk {
     }
 }
 
-extension ClusterPlace {
+extension RuntimeConfiguration {
     /// The cluster's directory on other machines: `default.orders`
     package var directoryName: String { "\(self.namespace).\(self.name)" }
 }

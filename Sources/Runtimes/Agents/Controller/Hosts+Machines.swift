@@ -168,7 +168,7 @@ extension Hosts: RemoteFiles {
         return try link.read(place, of: cluster, at: offset, count: count)
     }
 
-    private func link(to place: HostPath) throws(DiskError) -> (AgentLink, ClusterPlace) {
+    private func link(to place: HostPath) throws(DiskError) -> (AgentLink, RuntimeConfiguration) {
         let (failure, cluster) = self.state.withLock { state in
             (state.machines[place.host]?.failure, place.cluster.flatMap { state.clusters[$0] })
         }

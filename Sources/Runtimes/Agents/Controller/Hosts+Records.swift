@@ -17,7 +17,7 @@ extension Hosts {
     /// A machine may have lost its record with the members: it gets one again after this time.
     private static let recordInterval: Duration = .seconds(60)
 
-    public func completed(_ record: ClusterRecord, of cluster: ClusterPlace) async -> ClusterRecord? {
+    public func completed(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async -> ClusterRecord? {
         guard let authority = try? await self.issuer.storedAuthority() else { return nil }
         let now = self.clock.now().nanoseconds / 1000
         return self.state.withLock { state in
@@ -37,7 +37,7 @@ extension Hosts {
         }
     }
 
-    public func keep(_ record: ClusterRecord, of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         let now = self.clock.uptime()
         let due = self.state.withLock { state -> [String] in
             // Who does not lead yet changes nothing.
@@ -105,7 +105,7 @@ extension ObjectStore {
             if names?.contains(host.metadata.name) != false { try await self.createUnlessThere(host) }
         }
         for stored in machines.places {
-            let places = try PlacesRecord(stored: Array(stored.utf8), modRevision: 0)
+            let places = try MemberLocationsRecord(stored: Array(stored.utf8), modRevision: 0)
             if names?.contains(places.host) != false { try await self.createUnlessThere(places) }
         }
     }

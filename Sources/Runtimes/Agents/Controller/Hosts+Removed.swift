@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// What was moved aside on the machines with agents.
 extension Hosts {
-    public func removed(of cluster: ClusterPlace) async -> RemovedListing? {
+    public func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? {
         var listing = RemovedListing()
         let machines = self.state.withLock { $0.machines.mapValues { $0.failure == nil } }
         for (machine, answers) in machines.sorted(by: { $0.key < $1.key }) {
@@ -19,7 +19,7 @@ extension Hosts {
         return listing
     }
 
-    public func clearRemoved(_ paths: [String], of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         let places = Dictionary(grouping: paths.compactMap { HostPath($0) }, by: \.host)
         for (machine, places) in places.sorted(by: { $0.key < $1.key }) {
             _ = try await self.link(to: machine).ask(

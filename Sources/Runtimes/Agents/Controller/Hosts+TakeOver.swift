@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// Members of etcd on the machines with agents that somebody else started.
 extension Hosts {
-    public func found(for cluster: ClusterPlace) async throws(RuntimeError) -> [FoundProcess] {
+    public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         var found: [FoundProcess] = []
         // An agent of an earlier version does not know the question: what runs there is not found.
         for machine in self.answering {
@@ -14,8 +14,8 @@ extension Hosts {
     }
 
     public func takeOver(
-        _ process: FoundProcess, as member: String, of cluster: ClusterPlace
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> MemberLocation {
         guard let host = process.host else {
             throw RuntimeError(.refused, "\(process.name) does not run on a machine that has joined")
         }

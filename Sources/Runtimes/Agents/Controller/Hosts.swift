@@ -35,11 +35,11 @@ public final class Hosts: Runtime {
         var term: Int64?
         var objects: ObjectStore
         /// What was last seen of each cluster on each machine, by store key.
-        var places: [String: PlacesRecord] = [:]
+        var places: [String: MemberLocationsRecord] = [:]
         /// Those that could not be stored yet.
         var unstored: Set<String> = []
         /// The clusters asked about, by the name of their directory.
-        var clusters: [String: ClusterPlace] = [:]
+        var clusters: [String: RuntimeConfiguration] = [:]
         var lookedAt: Duration?
         /// The last record of each cluster on machines, by its uid.
         var records: [String: SentRecord] = [:]
@@ -77,12 +77,12 @@ public final class Hosts: Runtime {
         }
     }
 
-    private func link(toMachineOf member: String, _ cluster: ClusterPlace) throws(RuntimeError) -> AgentLink {
+    private func link(toMachineOf member: String, _ cluster: RuntimeConfiguration) throws(RuntimeError) -> AgentLink {
         try self.link(to: self.machine(of: member, cluster))
     }
 
     /// The machine that a member is on.
-    private func machine(of member: String, _ cluster: ClusterPlace) throws(RuntimeError) -> String {
+    private func machine(of member: String, _ cluster: RuntimeConfiguration) throws(RuntimeError) -> String {
         let found = self.state.withLock { state in
             state.places.values.filter { record in
                 record.cluster == cluster.directoryName && record.members.contains { $0.place.name == member }
@@ -96,7 +96,7 @@ public final class Hosts: Runtime {
 
     // MARK: Looking
 
-    public func hosts(for cluster: ClusterPlace) async -> [Host] {
+    public func hosts(for cluster: RuntimeConfiguration) async -> [Host] {
         self.state.withLock { state in
             state.machines.values.map { machine in
                 let name = machine.host.metadata.name
@@ -113,15 +113,15 @@ public final class Hosts: Runtime {
         }
     }
 
-    public func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.members(of: cluster, acts: false)
     }
 
-    public func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    public func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.members(of: cluster, acts: true)
     }
 
-    private func members(of cluster: ClusterPlace, acts: Bool) async throws(RuntimeError) -> [MemberProcess] {
+    private func members(of cluster: RuntimeConfiguration, acts: Bool) async throws(RuntimeError) -> [MemberProcess] {
         // Who only looks reads files too: for a plan, and for logs.
         self.state.withLock { $0.clusters[cluster.directoryName] = cluster }
         try await self.lookWhereNotLeading()
@@ -151,7 +151,7 @@ public final class Hosts: Runtime {
     /// The members on one machine; as they were last seen where it does not answer.
     /// - Throws: A refusal, as where another controller has taken over.
     func members(
-        of cluster: ClusterPlace, on machine: String, answers: Bool, acts: Bool
+        of cluster: RuntimeConfiguration, on machine: String, answers: Bool, acts: Bool
     ) async throws(RuntimeError) -> [MemberProcess] {
         // One that was forgotten meanwhile refuses nothing.
         if answers, let link = try? self.link(to: machine) {
@@ -176,22 +176,22 @@ public final class Hosts: Runtime {
         }
     }
 
-    private func remembered(_ cluster: ClusterPlace, on machine: String) async -> [MemberProcess] {
-        let fresh = PlacesRecord(host: machine, cluster: cluster.directoryName)
+    private func remembered(_ cluster: RuntimeConfiguration, on machine: String) async -> [MemberProcess] {
+        let fresh = MemberLocationsRecord(host: machine, cluster: cluster.directoryName)
         let (known, objects) = self.state.withLock { ($0.places[fresh.storeKey], $0.objects) }
         if let known { return known.members }
-        guard let stored = try? await objects.get(PlacesRecord.self, key: fresh.storeKey) else { return [] }
+        guard let stored = try? await objects.get(MemberLocationsRecord.self, key: fresh.storeKey) else { return [] }
         self.state.withLock { $0.places[fresh.storeKey] = stored }
         return stored.members
     }
 
-    private func remember(_ members: [MemberProcess], of cluster: ClusterPlace, on machine: String) async {
-        var record = PlacesRecord(host: machine, cluster: cluster.directoryName)
+    private func remember(_ members: [MemberProcess], of cluster: RuntimeConfiguration, on machine: String) async {
+        var record = MemberLocationsRecord(host: machine, cluster: cluster.directoryName)
         let key = record.storeKey
         let (known, objects, mayWrite, isStored) = self.state.withLock { state in
             (state.places[key], state.objects, state.term != nil, !state.unstored.contains(key))
         }
-        record.members = PlacesRecord.lasting(members)
+        record.members = MemberLocationsRecord.lasting(members)
         if let known {
             guard known.members != record.members || !isStored else { return }
             record.modRevision = known.modRevision
@@ -205,7 +205,7 @@ public final class Hosts: Runtime {
         guard mayWrite else { return }
         do throws(ObjectStoreError) {
             // Another controller may have written it in an earlier term.
-            record.modRevision = try await objects.get(PlacesRecord.self, key: key)?.modRevision ?? 0
+            record.modRevision = try await objects.get(MemberLocationsRecord.self, key: key)?.modRevision ?? 0
             let stored = record.modRevision == 0 ? try await objects.create(record) : try await objects.update(record)
             self.state.withLock { state in
                 state.places[key] = stored
@@ -216,7 +216,7 @@ public final class Hosts: Runtime {
         }
     }
 
-    public func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] {
+    public func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] {
         var strangers: [String] = []
         for machine in self.answering {
             let found = (try? await self.link(to: machine).ask(.strangers, of: cluster, as: [String].self, acts: false)) ?? []
@@ -225,7 +225,7 @@ public final class Hosts: Runtime {
         return strangers
     }
 
-    public func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> {
+    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         var marks: Set<String> = []
         // An agent of an earlier version does not know the question.
         for machine in self.answering {
@@ -241,15 +241,15 @@ public final class Hosts: Runtime {
 
     // MARK: Acting
 
-    public func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         for machine in self.answering {
             _ = try await self.link(to: machine).ask(.checkEngine, of: cluster, as: Done.self, acts: false)
         }
     }
 
     public func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace {
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation {
         guard let host else { throw RuntimeError(.refused, "\(member) needs a machine") }
         let place = try await self.link(to: host).provision(member, of: cluster, security: security)
         _ = try await self.members(of: cluster, on: host, answers: true, acts: true)
@@ -257,42 +257,42 @@ public final class Hosts: Runtime {
     }
 
     public func secure(
-        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates
     ) async throws(RuntimeError) {
         let call = AgentCall.secure(member: member, certificates: certificates)
         _ = try await self.link(toMachineOf: member, cluster).ask(call, of: cluster, as: Done.self)
     }
 
     public func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess {
         try await self.link(toMachineOf: member, cluster).start(member, of: cluster, with: options)
     }
 
-    public func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) {
+    public func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
         try await self.link(toMachineOf: member, cluster).stop(member, of: cluster, grace: grace)
     }
 
-    public func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         try await self.link(toMachineOf: member, cluster).retire(member, of: cluster, label: label)
     }
 
-    public func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) {
+    public func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
         for machine in self.answering { _ = try await self.link(to: machine).ask(.deleteData, of: cluster, as: Done.self) }
     }
 
-    public func release(_ cluster: ClusterPlace) async throws(RuntimeError) {
+    public func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {
         for machine in self.answering { _ = try await self.link(to: machine).ask(.release, of: cluster, as: Done.self) }
     }
 
     public func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? {
         try await self.link(toMachineOf: member, cluster).needsData(member, of: cluster, from: origin, through: self.caller)
     }
 
     public func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {
         let link = try self.link(toMachineOf: member, cluster)
         try await link.fill(member, of: cluster, from: origin, with: directory, report: report, through: self.caller)

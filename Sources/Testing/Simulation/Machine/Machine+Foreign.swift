@@ -9,8 +9,8 @@ extension Machine {
     /// - Returns: What a spec says to adopt it.
     func runForeign(_ count: Int) throws(RuntimeError) -> AdoptSpec {
         let engine = EngineChoice(type: .native, version: Engine().version, binaryDirectory: nil)
-        let cluster = ClusterPlace(name: "etcd", dataDirectory: "/var/lib/etcd", host: "10.0.0.5", engine: engine)
-        var places: [MemberPlace] = []
+        let cluster = RuntimeConfiguration(name: "etcd", dataDirectory: "/var/lib/etcd", host: "10.0.0.5", engine: engine)
+        var places: [MemberLocation] = []
         for number in 1...count {
             let place = try self.provision("etcd-\(number)", of: cluster, on: nil, security: nil)
             self.places[place.name]?.isForeign = true

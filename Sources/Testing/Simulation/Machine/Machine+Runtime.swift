@@ -6,17 +6,17 @@ internal import Store
 
 /// Members as processes of the simulated machine, on data directories as they are on a real one.
 extension Machine: Runtime {
-    func checkEngine(of cluster: ClusterPlace) throws(RuntimeError) {}
+    func checkEngine(of cluster: RuntimeConfiguration) throws(RuntimeError) {}
 
-    func members(of cluster: ClusterPlace) throws(RuntimeError) -> [MemberProcess] {
+    func members(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [MemberProcess] {
         let own = self.places.values.filter { $0.owner == cluster.key }.map(\.place.name).sorted()
         return own.compactMap { self.look($0) }
     }
 
-    func strangers(of cluster: ClusterPlace) throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: ClusterPlace) throws(RuntimeError) -> Set<String> { [] }
+    func strangers(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [String] { [] }
+    func unusedMarks(of cluster: RuntimeConfiguration) throws(RuntimeError) -> Set<String> { [] }
 
-    func tend(_ cluster: ClusterPlace) throws(RuntimeError) -> [MemberProcess] {
+    func tend(_ cluster: RuntimeConfiguration) throws(RuntimeError) -> [MemberProcess] {
         let members = try self.members(of: cluster)
         for member in members { self.note(member) }
         return members
@@ -46,18 +46,18 @@ extension Machine: Runtime {
         return hasDatabase && log.contains { $0.hasSuffix(".wal") } ? .present : place.ran ? .lost : .empty
     }
 
-    func secure(_ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates) throws(RuntimeError) {
+    func secure(_ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) throws(RuntimeError) {
         throw RuntimeError(.refused, "simulated members speak clear text")
     }
 
     func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) throws(RuntimeError) -> MemberPlace {
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) throws(RuntimeError) -> MemberLocation {
         guard security == nil else { throw RuntimeError(.refused, "simulated members speak clear text") }
         if let place = self.places[member] { return place.place }
         self.count += 1
         let directory = "\(cluster.dataDirectory)/\(member)"
-        let place = MemberPlace(
+        let place = MemberLocation(
             name: member, clientURL: "http://\(cluster.host):\(20_000 + self.count * 2)",
             peerURL: "http://\(cluster.host):\(20_001 + self.count * 2)", dataDirectory: "\(directory)/data")
         self.places[member] = Place(place: place, directory: directory, owner: cluster.key)
@@ -66,7 +66,7 @@ extension Machine: Runtime {
     }
 
     func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) throws(RuntimeError) -> MemberProcess {
         guard var place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
@@ -105,7 +105,7 @@ extension Machine: Runtime {
         return process
     }
 
-    private func configuration(_ place: MemberPlace, _ options: StartOptions) -> MemberConfiguration {
+    private func configuration(_ place: MemberLocation, _ options: StartOptions) -> MemberConfiguration {
         var configuration = MemberConfiguration()
         configuration.name = place.name
         configuration.dataDirectory = place.dataDirectory
@@ -134,7 +134,7 @@ extension Machine: Runtime {
         throw MemberError(.network, "no member of the cluster to join answers")
     }
 
-    func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) throws(RuntimeError) {
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) throws(RuntimeError) {
         guard let process = self.places[member]?.process, process.isUp else { return }
         if process.pausedUntil <= self.cluster.now {
             self.resign(process)
@@ -144,7 +144,7 @@ extension Machine: Runtime {
         self.cluster.end(process)
     }
 
-    func retire(_ member: String, of cluster: ClusterPlace, label: String) throws(RuntimeError) -> String? {
+    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) throws(RuntimeError) -> String? {
         guard let place = self.places[member] else { return nil }
         guard place.process?.isUp != true else { throw RuntimeError(.refused, "\(member) still runs: stop it first") }
         self.count += 1
@@ -162,18 +162,18 @@ extension Machine: Runtime {
         return path
     }
 
-    func removed(of cluster: ClusterPlace) -> RemovedListing? {
+    func removed(of cluster: RuntimeConfiguration) -> RemovedListing? {
         var listing = RemovedListing()
         listing.data = self.movedAside.filter { $0.path.hasPrefix("\(cluster.dataDirectory)/") }
         return listing
     }
 
-    func clearRemoved(_ paths: [String], of cluster: ClusterPlace) throws(RuntimeError) {
+    func clearRemoved(_ paths: [String], of cluster: RuntimeConfiguration) throws(RuntimeError) {
         for path in paths { try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(path) } }
         self.movedAside.removeAll { paths.contains($0.path) }
     }
 
-    func deleteData(of cluster: ClusterPlace) throws(RuntimeError) {
+    func deleteData(of cluster: RuntimeConfiguration) throws(RuntimeError) {
         let own = self.places.values.filter { $0.owner == cluster.key }
         guard !own.contains(where: { $0.process?.isUp == true }) else {
             throw RuntimeError(.refused, "a member still runs: stop all members of \(cluster.name) first")
@@ -182,10 +182,10 @@ extension Machine: Runtime {
         try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(cluster.dataDirectory) }
     }
 
-    func release(_ cluster: ClusterPlace) throws(RuntimeError) {}
+    func release(_ cluster: RuntimeConfiguration) throws(RuntimeError) {}
 
     func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) throws(RuntimeError) -> DataWish? {
         guard let place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
@@ -197,7 +197,7 @@ extension Machine: Runtime {
     }
 
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) throws(RuntimeError) {
         guard let place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")

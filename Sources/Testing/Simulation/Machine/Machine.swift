@@ -11,7 +11,7 @@ internal import Store
 actor Machine {
     /// A member's place, and what runs there.
     struct Place {
-        var place: MemberPlace
+        var place: MemberLocation
         /// The directory that `place.json` and the data are in.
         var directory: String
         /// Its cluster's key.

@@ -11,33 +11,33 @@ struct FleetRuntime: Runtime {
 
     private static let unused = RuntimeError(.other, "the model does this itself")
 
-    func members(of cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] {
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         self.clusters[cluster.name]?.seen.processes ?? []
     }
-    func tend(_ cluster: ClusterPlace) async throws(RuntimeError) -> [MemberProcess] { try await self.members(of: cluster) }
-    func checkEngine(of cluster: ClusterPlace) async throws(RuntimeError) {}
-    func strangers(of cluster: ClusterPlace) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: ClusterPlace) async throws(RuntimeError) -> Set<String> { [] }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { try await self.members(of: cluster) }
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
+    func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
+    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
-        _ member: String, of cluster: ClusterPlace, on host: String?, security: MemberSecurity?
-    ) async throws(RuntimeError) -> MemberPlace { throw Self.unused }
+        _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
+    ) async throws(RuntimeError) -> MemberLocation { throw Self.unused }
     func secure(
-        _ member: String, of cluster: ClusterPlace, with certificates: MemberCertificates
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates
     ) async throws(RuntimeError) { throw Self.unused }
     func start(
-        _ member: String, of cluster: ClusterPlace, with options: StartOptions
+        _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { throw Self.unused }
-    func stop(_ member: String, of cluster: ClusterPlace, grace: Duration) async throws(RuntimeError) { throw Self.unused }
-    func retire(_ member: String, of cluster: ClusterPlace, label: String) async throws(RuntimeError) -> String? {
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) { throw Self.unused }
+    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         throw Self.unused
     }
-    func deleteData(of cluster: ClusterPlace) async throws(RuntimeError) { throw Self.unused }
-    func release(_ cluster: ClusterPlace) async throws(RuntimeError) { throw Self.unused }
+    func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) { throw Self.unused }
+    func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) { throw Self.unused }
     func needsData(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataWish? { throw Self.unused }
     func fill(
-        _ member: String, of cluster: ClusterPlace, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) { throw Self.unused }
 }
 

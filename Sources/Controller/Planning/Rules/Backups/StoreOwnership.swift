@@ -58,7 +58,7 @@ extension DecisionBuilder {
         }
     }
 
-    private var storePath: String { Places(self.cluster).backups.path }
+    private var storePath: String { ClusterPaths(self.cluster).backups.path }
 
     /// The two ways to go on where the store has the backups of the cluster with this uid.
     private func choices(insteadOf uid: String) -> String {

@@ -7,7 +7,7 @@ internal import Runtimes
 // What is different for members in pods: the scheduler finds them nodes, and each name is used once.
 
 extension DecisionBuilder {
-    var isInPods: Bool { Places(self.cluster).cluster.runtime == .pods }
+    var isInPods: Bool { ClusterPaths(self.cluster).cluster.runtime == .pods }
 
     /// Whether a member could go nowhere.
     var hasNoFreeHost: Bool { self.spec.runtime.hosts != nil && self.freeHost(besides: []) == nil }

@@ -36,7 +36,7 @@ extension DecisionBuilder {
     /// - Parameter trust: The authorities whose file the member has.
     private func finalSecurity(trust: String) -> MemberSecurity? {
         guard let tls = self.spec.tls else { return nil }
-        let places = Places(self.cluster)
+        let places = ClusterPaths(self.cluster)
         var security = MemberSecurity(
             clients: tls.allowClearText ? .either : .tls, servesPeers: true,
             clientFiles: tls.client.map { places.files($0) } ?? .issued(trust: trust),
@@ -272,7 +272,7 @@ extension AuthorityStatus {
     }
 }
 
-extension Places {
+extension ClusterPaths {
     /// Files of the spec with absolute paths.
     func files(_ files: CertificateFiles) -> MemberSecurity.Files {
         let files = self.absolute(files)

@@ -115,7 +115,7 @@ extension DecisionBuilder {
 
     // MARK: Which engine a member is started with
 
-    var wantedEngine: EngineChoice { Places(self.cluster).cluster.engine }
+    var wantedEngine: EngineChoice { ClusterPaths(self.cluster).cluster.engine }
 
     /// The engine that a member is started with: the spec's. Without a quorum it is the one that it ran last, since another is
     /// tried on one member at a time, while the others serve. To an earlier release no member goes by being started: it would

@@ -4,12 +4,12 @@ public import Resources
 public import Runtimes
 internal import YAML
 
-/// Where a cluster's things are on this machine. Relative paths of the spec start at the directory recorded when the
-/// cluster was made, so that they mean the same wherever the controller is started.
-public struct Places: Sendable, Hashable {
-    public var cluster: ClusterPlace
+/// A cluster's directories and backup store, as absolute paths. Relative paths in the spec are resolved against the directory
+/// recorded at creation, so they do not depend on where the controller starts.
+public struct ClusterPaths: Sendable, Hashable {
+    public var cluster: RuntimeConfiguration
     /// Where snapshots are kept.
-    public var backups: BackupPlace
+    public var backups: BackupLocation
     /// The snapshot store's directory; for a bucket, the local directory that has the spool.
     package let backupDirectory: String
     /// Whether members are asked for the hash of their keys when a snapshot is taken, to prove it by.
@@ -35,7 +35,7 @@ public struct Places: Sendable, Hashable {
         let own = cluster.metadata.annotations[directoryNameAnnotation] ?? name
         let spec = cluster.spec
         self.comparesKeys = spec.backup?.verification?.level == .restore
-        self.cluster = ClusterPlace(
+        self.cluster = RuntimeConfiguration(
             name: name, dataDirectory: absolutePath(spec.runtime.process.dataDirectory ?? "./data/\(own)", from: base),
             host: spec.runtime.process.host,
             engine: EngineChoice(
@@ -48,14 +48,14 @@ public struct Places: Sendable, Hashable {
         self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
-        self.cluster.pods = spec.runtime.kubernetes.map { PodPlace($0) }
+        self.cluster.pods = spec.runtime.kubernetes.map { PodConfiguration($0) }
         let secrets = [spec.tls?.client, spec.tls?.peer].compactMap { $0?.secret?.name }
         if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }
         let store = spec.backup?.store
         self.backupDirectory = absolutePath(
             store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", from: base)
         self.backups =
-            store?.s3.map { .s3(S3Place($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
+            store?.s3.map { .s3(S3Location($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
     }
 
@@ -79,7 +79,7 @@ extension EtcdCluster {
 }
 
 extension SnapshotOwner {
-    fileprivate init(_ cluster: EtcdCluster, at place: ClusterPlace, store: BackupPlace) {
+    fileprivate init(_ cluster: EtcdCluster, at place: RuntimeConfiguration, store: BackupLocation) {
         self.init(uid: place.uid, key: place.key, clusterID: place.clusterID)
         let (spec, status) = (cluster.spec, cluster.status)
         self.writer.term = place.term ?? 0
@@ -112,7 +112,7 @@ extension AdoptSpec {
     }
 }
 
-extension PodPlace {
+extension PodConfiguration {
     fileprivate init(_ spec: KubernetesRuntimeSpec) {
         // Without a name it is the controller's own image: whoever makes the pods knows that.
         self.init(image: spec.image ?? "", storageSize: spec.storage.size)
@@ -139,7 +139,7 @@ extension PodPlace {
     }
 }
 
-extension S3Place {
+extension S3Location {
     fileprivate init(_ spec: S3StoreSpec, of cluster: ObjectMeta, base: String) {
         self.init(
             endpoint: spec.endpoint ?? "", bucket: spec.bucket,

@@ -6,7 +6,7 @@ internal import Planning
 public import Resources
 internal import Runtimes
 
-extension Places {
+extension ClusterPaths {
     /// Why a directory of this cluster cannot be where it is.
     public struct Collision: Sendable, Hashable {
         /// The field that names the directory: `spec.runtime.process.dataDirectory`
@@ -17,7 +17,7 @@ extension Places {
 
     /// Which of this cluster's directories are another cluster's, lie in one, or hold one. Links are followed, since two
     /// paths may lead to one place.
-    public func collisions(with other: Places) -> [Collision] {
+    public func collisions(with other: ClusterPaths) -> [Collision] {
         let own = [
             ("spec.runtime.process.dataDirectory", self.cluster.dataDirectory),
             ("spec.backup.store.directory.path", self.backupDirectory),
@@ -38,7 +38,7 @@ extension Places {
 
     /// Whether both clusters have their snapshots at one place of a bucket. The endpoint does not count: a snapshot's URI says
     /// nothing of it.
-    private func bucketCollision(with other: Places) -> Collision? {
+    private func bucketCollision(with other: ClusterPaths) -> Collision? {
         guard let kind = self.backups.bucketKind, kind == other.backups.bucketKind,
             let relation = Self.relation(of: self.backups.path, to: other.backups.path)
         else { return nil }
@@ -51,7 +51,7 @@ extension Places {
     /// Why this cluster cannot adopt another one: a controller takes care of that already, and would put its members back.
     public func adoptionCollision(with other: EtcdCluster) -> Collision? {
         guard let adopted = self.adopted else { return nil }
-        let key = Places(other).cluster.key
+        let key = ClusterPaths(other).cluster.key
         let ids = [other.status.clusterID, other.adoptee?.clusterID].compactMap { $0.flatMap { UInt64($0, radix: 16) } }
         if let id = adopted.clusterID, let number = UInt64(id, radix: 16), ids.contains(number) {
             return Collision(
@@ -72,13 +72,13 @@ extension Places {
     }
 
     /// Whether both clusters have the same directories, and the same place in a bucket.
-    public func isWhere(_ other: Places) -> Bool {
+    public func isWhere(_ other: ClusterPaths) -> Bool {
         self.cluster.dataDirectory == other.cluster.dataDirectory && self.backupDirectory == other.backupDirectory
             && self.backups.path == other.backups.path
     }
 
     /// Whether both adopt the same cluster, or none.
-    public func adoptsSame(as other: Places) -> Bool {
+    public func adoptsSame(as other: ClusterPaths) -> Bool {
         self.adopted?.clusterID == other.adopted?.clusterID && self.adopted?.endpoints == other.adopted?.endpoints
     }
 

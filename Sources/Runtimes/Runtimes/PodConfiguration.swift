@@ -1,10 +1,10 @@
-extension ClusterPlace {
+extension RuntimeConfiguration {
     /// The service by which applications reach members in pods.
     public var clientService: String { "\(self.name)-client" }
 }
 
-/// What a cluster's pods are to be like.
-public struct PodPlace: Sendable, Hashable, Codable {
+/// The settings of a cluster's pods, from `spec.runtime.kubernetes`.
+public struct PodConfiguration: Sendable, Hashable, Codable {
     /// Has `quorate`, and etcd where that is the engine.
     public var image: String
     /// `Always`, `IfNotPresent` or `Never`; nil for Kubernetes' own default.

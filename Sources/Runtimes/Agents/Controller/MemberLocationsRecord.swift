@@ -2,9 +2,9 @@ internal import ControllerRuntime
 internal import FoundationEssentials
 package import Runtimes
 
-/// The places of a cluster on one machine as they were last seen, under `/quorate.dev/places/HOST/NAMESPACE.NAME` in the
-/// controller's store: while a machine does not answer, its members are neither lost nor forgotten.
-package struct PlacesRecord: StoredObject {
+/// The last observed members of a cluster on one host, stored under `/quorate.dev/places/HOST/NAMESPACE.NAME`. It keeps them
+/// known while the host is unreachable.
+package struct MemberLocationsRecord: StoredObject {
     static let keyPrefix = "/quorate.dev/places/"
 
     private struct Contents: Codable {
@@ -43,8 +43,8 @@ package struct PlacesRecord: StoredObject {
     }
 
     /// The same places on a machine that has another name by now.
-    func moved(to host: String) -> PlacesRecord {
-        var record = PlacesRecord(host: host, cluster: self.cluster)
+    func moved(to host: String) -> MemberLocationsRecord {
+        var record = MemberLocationsRecord(host: host, cluster: self.cluster)
         record.members = self.members.map { member in
             var member = member
             member.place.host = host

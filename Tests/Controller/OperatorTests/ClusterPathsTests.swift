@@ -9,15 +9,15 @@ import Testing
 @testable import Operator
 
 @Suite("Directories of two clusters")
-struct PlacesTests {
+struct ClusterPathsTests {
     private static func places(
         _ name: String, data: String, backups: String? = nil
-    ) -> Places {
+    ) -> ClusterPaths {
         var spec = EtcdClusterSpec()
         spec.runtime.process.dataDirectory = data
         spec.backup = BackupSpec()
         spec.backup?.store.directory = DirectoryStoreSpec(path: backups ?? "/backups/\(name)")
-        return Places(EtcdCluster(metadata: ObjectMeta(name: name), spec: spec))
+        return ClusterPaths(EtcdCluster(metadata: ObjectMeta(name: name), spec: spec))
     }
 
     @Test("One is refused that is another's, lies in it or holds it, by whatever path; both clusters are named")
@@ -52,19 +52,19 @@ struct PlacesTests {
         var member = MemberStatus(name: "first-1")
         member.endpoint = "http://10.0.0.1:2379"
         other.status.members = [member]
-        func collision(_ id: String?, _ endpoint: String) -> Places.Collision? {
+        func collision(_ id: String?, _ endpoint: String) -> ClusterPaths.Collision? {
             var adopt = AdoptSpec()
             (adopt.clusterID, adopt.endpoints) = (id, [endpoint])
             var spec = EtcdClusterSpec()
             spec.bootstrap = BootstrapSpec()
             spec.bootstrap?.adopt = adopt
-            return Places(EtcdCluster(metadata: ObjectMeta(name: "second"), spec: spec)).adoptionCollision(with: other)
+            return ClusterPaths(EtcdCluster(metadata: ObjectMeta(name: "second"), spec: spec)).adoptionCollision(with: other)
         }
         #expect(collision(nil, "http://10.0.0.2:2379") == nil && collision("c2", "http://10.0.0.2:2379") == nil)
         let byID = collision("00c1", "http://10.0.0.2:2379")
         #expect(byID?.field == "spec.bootstrap.adopt.clusterID" && byID?.message.contains("default/first") == true)
         #expect(collision(nil, "http://10.0.0.1:2379")?.field == "spec.bootstrap.adopt.endpoints")
-        #expect(Places(other).adoptionCollision(with: other) == nil)
+        #expect(ClusterPaths(other).adoptionCollision(with: other) == nil)
     }
 
     @Test("What a spec says of pods stands in the cluster's place as a pod has it")
@@ -76,7 +76,7 @@ struct PlacesTests {
             "labels":{"team":"x"},"clientService":{"type":"NodePort"}}}}}
             """#
         let cluster = try EtcdCluster(json: Array(text.utf8))
-        let place = Places(cluster).cluster
+        let place = ClusterPaths(cluster).cluster
         #expect(place.runtime == .pods)
         let pods = try #require(place.pods)
         #expect(pods.image.isEmpty && pods.agentImagePullPolicy == "Never")
@@ -86,6 +86,6 @@ struct PlacesTests {
         #expect(pods.affinity == nil && pods.topologySpreadConstraints == nil && pods.imagePullSecrets == nil)
         #expect(pods.labels == ["team": "x"] && pods.clientServiceType == "NodePort")
         let plain = EtcdCluster(metadata: ObjectMeta(name: "a"), spec: EtcdClusterSpec())
-        #expect(Places(plain).cluster.runtime == .processes)
+        #expect(ClusterPaths(plain).cluster.runtime == .processes)
     }
 }
