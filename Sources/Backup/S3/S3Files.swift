@@ -79,8 +79,8 @@ public final class S3Files: BackupFiles {
             request.query = [("list-type", "2"), ("prefix", self.client.place.key(prefix))]
             if let delimiter { request.query.append(("delimiter", delimiter)) }
             if let token { request.query.append(("continuation-token", token)) }
-            let answer = try self.client.call(request)
-            guard let page = ObjectPage(answer.document) else { throw self.client.error(request, answer, .unavailable) }
+            let response = try self.client.call(request)
+            guard let page = ObjectPage(response.document) else { throw self.client.error(request, response, .unavailable) }
             take(page)
             guard let next = page.next else { return }
             guard next != token else {
@@ -108,25 +108,25 @@ public final class S3Files: BackupFiles {
     private func stat(_ name: String, tries: Int) throws(BackupError) -> BackupFile? {
         var request = StoreRequest(method: "GET", key: try self.key(name), right: "s3:GetObject", tries: tries)
         request.headers = [("range", "bytes=0-0")]
-        var answer = try self.client.call(request, accepting: ["NoSuchKey", "InvalidRange"])
-        if answer.code == "NoSuchKey" { return nil }
-        if let range = answer.range, answer.tag != nil { return try self.file(name, range.size, answer) }
+        var response = try self.client.call(request, accepting: ["NoSuchKey", "InvalidRange"])
+        if response.code == "NoSuchKey" { return nil }
+        if let range = response.range, response.tag != nil { return try self.file(name, range.size, response) }
         // An empty file has no first byte.
         request = StoreRequest(method: "HEAD", key: request.key, right: "s3:GetObject", tries: tries)
-        answer = try self.client.call(request, accepting: ["NoSuchKey"])
-        if answer.code == "NoSuchKey" { return nil }
-        guard let size = answer.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
+        response = try self.client.call(request, accepting: ["NoSuchKey"])
+        if response.code == "NoSuchKey" { return nil }
+        guard let size = response.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
             throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store's answer has no size")
         }
-        return try self.file(name, size, answer)
+        return try self.file(name, size, response)
     }
 
     /// What an answer says of a file.
-    func file(_ name: String, _ size: Int64, _ answer: StoreAnswer) throws(BackupError) -> BackupFile {
-        guard let tag = answer.tag ?? answer.document?["ETag"].map(unquoted), !tag.isEmpty else {
+    func file(_ name: String, _ size: Int64, _ response: StoreAnswer) throws(BackupError) -> BackupFile {
+        guard let tag = response.tag ?? response.document?["ETag"].map(unquoted), !tag.isEmpty else {
             throw BackupError(.unavailable, "\(self.uri)/\(name): the store's answer has no ETag")
         }
-        let modified = answer.headers["last-modified"].flatMap { Timestamp(httpDate: $0) } ?? answer.date ?? self.client.now
+        let modified = response.headers["last-modified"].flatMap { Timestamp(httpDate: $0) } ?? response.date ?? self.client.now
         return BackupFile(name: name, size: size, modified: modified.wholeSeconds, tag: tag)
     }
 
@@ -181,28 +181,28 @@ public final class S3Files: BackupFiles {
         request.brings = count
         if let tag, isConditional { request.headers += StoreConditions.headers(.unchanged(tag)) }
         let refusals: Set = tag == nil ? ["InvalidRange"] : ["InvalidRange", "PreconditionFailed", "NoSuchKey"]
-        let answer = try self.client.call(request, accepting: refusals)
-        if answer.code == "InvalidRange" { return Part(bytes: [], size: 0) }
-        if answer.code == "PreconditionFailed", isConditional, try self.stat(name, tries: tries)?.tag == tag {
+        let response = try self.client.call(request, accepting: refusals)
+        if response.code == "InvalidRange" { return Part(bytes: [], size: 0) }
+        if response.code == "PreconditionFailed", isConditional, try self.stat(name, tries: tries)?.tag == tag {
             // A tag that a proxy has weakened (`W/"…"`) never meets a condition. The answer will tell it.
             return try self.readPart(name, at: offset, count: count, tag: tag, isConditional: false, tries: tries)
         }
         // Some stores ignore the condition.
-        guard answer.code.isEmpty, tag == nil || answer.tag == nil || answer.tag == tag else {
+        guard response.code.isEmpty, tag == nil || response.tag == nil || response.tag == tag else {
             throw .changed("\(self.uri)/\(name)")
         }
-        if let range = answer.range {
+        if let range = response.range {
             let expected = min(Int64(count), range.size - offset)
-            if range.first == offset, Int64(answer.body.count) == expected {
-                return Part(bytes: answer.body, size: range.size, tag: answer.tag)
+            if range.first == offset, Int64(response.body.count) == expected {
+                return Part(bytes: response.body, size: range.size, tag: response.tag)
             }
-        } else if offset == 0, answer.body.count <= count {
+        } else if offset == 0, response.body.count <= count {
             // The whole file: some leave out the range then.
-            return Part(bytes: answer.body, size: Int64(answer.body.count), tag: answer.tag)
+            return Part(bytes: response.body, size: Int64(response.body.count), tag: response.tag)
         }
         throw BackupError(
             .unavailable,
-            "\(self.client.uri(request.key)): GET: asked for \(count) bytes at \(offset), got \(answer.body.count) others"
+            "\(self.client.uri(request.key)): GET: asked for \(count) bytes at \(offset), got \(response.body.count) others"
         )
     }
 
@@ -220,15 +220,15 @@ public final class S3Files: BackupFiles {
             case .absent: ["PreconditionFailed"]
             case .unchanged: ["PreconditionFailed", "NoSuchKey"]
             }
-        let answer = try self.client.call(request, accepting: refusals) { tries throws(BackupError) in
+        let response = try self.client.call(request, accepting: refusals) { tries throws(BackupError) in
             let piece = Piece(size: body.count, sha256: hashes.sha256)
             return isConditional ? try self.find(name, [piece], tries: tries) : nil
         }
-        guard answer.code.isEmpty else {
+        guard response.code.isEmpty else {
             let what = condition == .absent ? "there is one already" : "somebody else has changed it"
             throw BackupError(.conflict, "\(self.client.uri(request.key)): PUT: \(what)")
         }
-        return try self.file(name, Int64(body.count), answer)
+        return try self.file(name, Int64(body.count), response)
     }
 
     /// Successive bytes of a file that was written.
@@ -279,13 +279,13 @@ public final class S3Files: BackupFiles {
         let markers = [("key-marker", "NextKeyMarker"), ("upload-id-marker", "NextUploadIdMarker")]
         var marker = ["", ""]
         while true {
-            let answer = try self.client.call(request)
+            let response = try self.client.call(request)
             // By the store's clock, which has written the times.
-            let yesterday = (answer.date ?? self.client.now) - .seconds(86_400)
-            for upload in answer.document?.all("Upload") ?? [] { try self.drop(upload, before: yesterday) }
-            let next = markers.map { answer.document?[$0.1] ?? "" }
+            let yesterday = (response.date ?? self.client.now) - .seconds(86_400)
+            for upload in response.document?.all("Upload") ?? [] { try self.drop(upload, before: yesterday) }
+            let next = markers.map { response.document?[$0.1] ?? "" }
             // A store that does not get on must not keep anybody from writing backups.
-            guard answer.document?["IsTruncated"] == "true", next != marker, next != ["", ""] else {
+            guard response.document?["IsTruncated"] == "true", next != marker, next != ["", ""] else {
                 return try self.conditions.sweep(before: yesterday)
             }
             marker = next

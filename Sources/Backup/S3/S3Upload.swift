@@ -80,8 +80,8 @@ final class S3Upload: BackupUpload {
         let body = request.body ?? []
         let hashes = BodyHashes(body)
         request.hashes = hashes
-        let answer = try client.call(request)
-        guard let tag = answer.headers["etag"] else {
+        let response = try client.call(request)
+        guard let tag = response.headers["etag"] else {
             throw BackupError(.unavailable, "\(client.uri(request.key)): \(request.action): the store's answer has no ETag")
         }
         return Part(number: number, tag: tag, content: .init(size: body.count, sha256: hashes.sha256))
@@ -104,8 +104,8 @@ final class S3Upload: BackupUpload {
         var request = StoreRequest(
             method: "POST", key: self.key, body: [], right: "s3:PutObject", root: "InitiateMultipartUploadResult")
         request.query = [("uploads", "")]
-        let answer = try self.client.call(request)
-        guard let id = answer.document?["UploadId"], !id.isEmpty else {
+        let response = try self.client.call(request)
+        guard let id = response.document?["UploadId"], !id.isEmpty else {
             throw BackupError(.unavailable, "\(self.client.uri(self.key)): the store did not begin the upload")
         }
         return id
@@ -141,11 +141,11 @@ final class S3Upload: BackupUpload {
         request.query = [("uploadId", state.id ?? "")]
         request.headers = [("content-type", "application/xml")] + StoreConditions.headers(.absent)
         request.isLong = true
-        let answer = try self.client.call(request, accepting: ["PreconditionFailed"]) { tries throws(BackupError) in
+        let response = try self.client.call(request, accepting: ["PreconditionFailed"]) { tries throws(BackupError) in
             try self.files.find(self.name, parts.map(\.content), tries: tries)
         }
-        guard answer.code.isEmpty else { throw self.conflict }
-        return try self.files.file(self.name, parts.reduce(0) { $0 + Int64($1.content.size) }, answer)
+        guard response.code.isEmpty else { throw self.conflict }
+        return try self.files.file(self.name, parts.reduce(0) { $0 + Int64($1.content.size) }, response)
     }
 
     private var conflict: BackupError {

@@ -35,11 +35,11 @@ struct HostNames: Sendable, CustomStringConvertible {
         let names = self.names
         guard !names.isEmpty else { return false }
         // Name servers may take seconds.
-        return await withCheckedContinuation { answer in
+        return await withCheckedContinuation { response in
             startThread(named: "find-peer") {
                 let found = Self.names(of: address)
                 let isNamed = found.contains { name in names.contains { Self.matches(name, $0) } }
-                answer.resume(
+                response.resume(
                     returning: isNamed || names.contains { !$0.hasPrefix("*.") && Self.addresses(of: $0).contains(address) })
             }
         }

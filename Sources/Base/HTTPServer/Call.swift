@@ -41,8 +41,8 @@ final class ConnectedClient: Sendable {
     }
 }
 
-/// What a unary handler makes of a request.
-public enum UnaryAnswer: Sendable {
+/// The result of a unary gRPC handler.
+public enum UnaryResponse: Sendable {
     /// The reply's bytes.
     case message([UInt8])
     /// The same, where they are in a buffer already.
@@ -55,7 +55,7 @@ public enum UnaryAnswer: Sendable {
 /// Answers a unary call. It runs on the event loop of the call's connection, so it must be quick and never block.
 ///
 /// The request's bytes are lent for the time of the call: what outlives it is copied.
-public typealias UnaryHandler = @Sendable (_ request: RawSpan, _ call: CallContext) -> UnaryAnswer
+public typealias UnaryHandler = @Sendable (_ request: RawSpan, _ call: CallContext) -> UnaryResponse
 
 /// Whether a stream's handler takes more messages.
 public enum StreamDemand: Sendable {

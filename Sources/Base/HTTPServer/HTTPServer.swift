@@ -279,13 +279,13 @@ public final class HTTPServer: Sendable {
 
     private func addHTTP1(
         _ channel: any Channel, _ place: RPCConnection.Place, _ connections: LoopConnections, _ presence: Presence,
-        _ answer: @escaping HTTP1Handler
+        _ response: @escaping HTTP1Handler
     ) throws {
         // A client may end its side once it has asked.
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         let handler = HTTP1Channel(
-            answer, configuration: self.configuration, connections: connections, gate: self.gate(of: connections), place: place,
+            response, configuration: self.configuration, connections: connections, gate: self.gate(of: connections), place: place,
             client: Self.client(channel), presence: presence)
         try channel.pipeline.syncOperations.addHandler(handler)
     }

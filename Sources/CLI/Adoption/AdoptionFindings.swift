@@ -15,10 +15,10 @@ package struct AdoptionFinding: Sendable, Hashable {
     static func warning(_ text: String, _ remedy: String) -> Self { Self(isObstacle: false, text: text, remedy: remedy) }
 
     /// What there is, obstacles first.
-    package static func all(of old: OldCluster, for wish: AdoptionWish) -> [Self] {
+    package static func all(of old: OldCluster, for request: AdoptionRequest) -> [Self] {
         let found =
-            Self.health(old) + Self.releases(old) + Self.security(old, wish) + Self.places(old, wish) + Self.executor(old, wish)
-            + Self.settings(old, wish) + Self.clients(old, wish)
+            Self.health(old) + Self.releases(old) + Self.security(old, request) + Self.places(old, request) + Self.executor(old, request)
+            + Self.settings(old, request) + Self.clients(old, request)
         return found.filter(\.isObstacle) + found.filter { !$0.isObstacle }
     }
 
@@ -27,10 +27,10 @@ package struct AdoptionFinding: Sendable, Hashable {
     private static func health(_ old: OldCluster) -> [Self] {
         var found: [Self] = []
         if old.leader == nil || old.tolerance < 0 {
-            let answer = "\(old.voters.count { $0.answers }) of \(Human.count(old.voters.count, "voting member")) answer"
+            let response = "\(old.voters.count { $0.answers }) of \(Human.count(old.voters.count, "voting member")) answer"
             found.append(
                 .obstacle(
-                    "It shows no quorum from here: \(answer).", "Bring its members back, or restore it first."))
+                    "It shows no quorum from here: \(response).", "Bring its members back, or restore it first."))
         }
         for alarm in old.alarms where alarm.alarm != .none {
             let member = old.members.first { $0.entry.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
@@ -88,13 +88,13 @@ package struct AdoptionFinding: Sendable, Hashable {
         ]
     }
 
-    private static func security(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+    private static func security(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         var found: [Self] = []
         let (clients, peers) = (old.members.flatMap(\.entry.clientURLs), old.members.flatMap(\.entry.peerURLs))
         let hasSecurePeers = peers.contains { $0.hasPrefix("https://") }
         if hasSecurePeers, peers.contains(where: { $0.hasPrefix("http://") }) {
             found.append(.obstacle("Some members have TLS between them, and some do not.", "Finish that change first."))
-        } else if hasSecurePeers, wish.authority == nil, !wish.isInPlace || AdoptionWish.files("peer-", of: old) == nil {
+        } else if hasSecurePeers, request.authority == nil, !request.isInPlace || AdoptionRequest.files("peer-", of: old) == nil {
             found.append(
                 .obstacle(
                     "Its members show each other certificates, and new ones need some that they accept.",
@@ -105,9 +105,9 @@ package struct AdoptionFinding: Sendable, Hashable {
                     "Clients come over TLS, but members reach each other in clear text; a spec has both or none.",
                     "Give the members https peer URLs first."))
         }
-        found += Self.clientCertificates(old, wish)
+        found += Self.clientCertificates(old, request)
         guard old.hasUsers else { return found }
-        if wish.passwordFile == nil {
+        if request.passwordFile == nil {
             found.append(
                 .obstacle(
                     "It asks for users, and only root may change its members.",
@@ -123,20 +123,20 @@ package struct AdoptionFinding: Sendable, Hashable {
     }
 
     /// Certificates that the controller issues come with an authority, and then etcd lets in nobody without one.
-    private static func clientCertificates(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
-        let letsAnybodyIn = wish.client == nil && old.members.contains { $0.endpoint?.hasPrefix("https://") == true }
-        guard letsAnybodyIn, wish.cluster(for: old, isApproved: false).spec.tls?.client == nil else { return [] }
+    private static func clientCertificates(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
+        let letsAnybodyIn = request.client == nil && old.members.contains { $0.endpoint?.hasPrefix("https://") == true }
+        guard letsAnybodyIn, request.cluster(for: old, isApproved: false).spec.tls?.client == nil else { return [] }
         let text = "Clients need no certificate of their own so far, and will need one."
         return [
-            wish.isInPlace
+            request.isInPlace
                 ? .obstacle(text, "Give the members --trusted-ca-file and their clients certificates first.")
-                : .warning(text, "Give them some before the last old member goes:  quorate certificates client \(wish.name)")
+                : .warning(text, "Give them some before the last old member goes:  quorate certificates client \(request.name)")
         ]
     }
 
-    private static func places(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
-        if wish.isInPlace, wish.place != nil { return [] }
-        guard let place = wish.place else {
+    private static func places(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
+        if request.isInPlace, request.place != nil { return [] }
+        guard let place = request.place else {
             return [
                 .obstacle(
                     "It seems to run on other machines, and the command does not say where the new members should run.",
@@ -165,11 +165,11 @@ package struct AdoptionFinding: Sendable, Hashable {
         }
     }
 
-    private static func settings(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+    private static func settings(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         var found: [Self] = []
         let dropped = AdoptedSettings(old).dropped.map { "--\($0)" }.joined(separator: ", ")
         if !dropped.isEmpty {
-            let who = wish.isInPlace ? "Members that replace these later" : "The new members"
+            let who = request.isInPlace ? "Members that replace these later" : "The new members"
             found.append(
                 .warning("\(who) do not get \(dropped).", "Add what you need to spec.options.extraArgs, in a spec file."))
         }
@@ -186,7 +186,7 @@ package struct AdoptionFinding: Sendable, Hashable {
 
     // MARK: Who else is there
 
-    private static func executor(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+    private static func executor(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         var found: [Self] = []
         if old.tenants.isOfK3s {
             found.append(
@@ -212,9 +212,9 @@ package struct AdoptionFinding: Sendable, Hashable {
                     "Scale that operator to 0 first."))
         }
         for member in old.members {
-            if wish.isInPlace, let obstacle = member.process?.obstacle {
+            if request.isInPlace, let obstacle = member.process?.obstacle {
                 found.append(.obstacle("\(member.name): \(obstacle)", ""))
-            } else if !wish.isInPlace, let unit = member.process?.unit {
+            } else if !request.isInPlace, let unit = member.process?.unit {
                 found.append(
                     .warning("\(unit) starts \(member.name).", "Once it was removed:  systemctl disable --now \(unit)"))
             }
@@ -222,9 +222,9 @@ package struct AdoptionFinding: Sendable, Hashable {
         return found
     }
 
-    private static func clients(_ old: OldCluster, _ wish: AdoptionWish) -> [Self] {
+    private static func clients(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         // In place, URLs stay what they are.
-        if wish.isInPlace { return [] }
+        if request.isInPlace { return [] }
         var found: [Self] = []
         if !old.tenants.apiServers.isEmpty {
             found.append(
@@ -237,7 +237,7 @@ package struct AdoptionFinding: Sendable, Hashable {
                 .warning(
                     "\(member.clients.joined(separator: ", ")) \(member.clients.count == 1 ? "is" : "are") connected to "
                         + "\(member.name).",
-                    "Give them the new endpoints as well:  quorate endpoints \(wish.name)"))
+                    "Give them the new endpoints as well:  quorate endpoints \(request.name)"))
         }
         return found
     }

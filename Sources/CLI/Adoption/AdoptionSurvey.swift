@@ -30,9 +30,9 @@ package struct AdoptionSurvey: Sendable {
     /// - Throws: `CommandError` where no endpoint answers, or they are of several clusters.
     package func look(at endpoints: [String]) async throws(CommandError) -> OldCluster {
         let given = await self.statuses(of: endpoints)
-        let answers = given.compactMap { try? $0.result.get() }
-        guard let first = answers.first else { throw Self.silence(given) }
-        let ids = Set(answers.map(\.header.clusterID)).sorted()
+        let responses = given.compactMap { try? $0.result.get() }
+        guard let first = responses.first else { throw Self.silence(given) }
+        let ids = Set(responses.map(\.header.clusterID)).sorted()
         guard ids.count == 1 else {
             let list = ids.map { String($0, radix: 16) }.joined(separator: ", ")
             throw CommandError(.usage, "these endpoints are of several clusters, \(list): name those of one")
@@ -70,21 +70,21 @@ package struct AdoptionSurvey: Sendable {
 
     // MARK: Members
 
-    private struct Answer: Sendable {
+    private struct Response: Sendable {
         var endpoint: String
         var result: Result<StatusResponse, EtcdError>
     }
 
     /// In the order of the endpoints.
-    private func statuses(of endpoints: [String]) async -> [Answer] {
-        await withTaskGroup(of: (Int, Answer).self) { group in
+    private func statuses(of endpoints: [String]) async -> [Response] {
+        await withTaskGroup(of: (Int, Response).self) { group in
             for (index, endpoint) in endpoints.enumerated() {
                 group.addTask {
                     do throws(EtcdError) {
                         return (
-                            index, Answer(endpoint: endpoint, result: .success(try await self.connect([endpoint]).status()))
+                            index, Response(endpoint: endpoint, result: .success(try await self.connect([endpoint]).status()))
                         )
-                    } catch { return (index, Answer(endpoint: endpoint, result: .failure(error))) }
+                    } catch { return (index, Response(endpoint: endpoint, result: .failure(error))) }
                 }
             }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }.map(\.1)
@@ -103,7 +103,7 @@ package struct AdoptionSurvey: Sendable {
         } catch { throw Self.refusal(error) }
     }
 
-    private func members(_ entries: [Member], of cluster: UInt64, _ given: [Answer]) async -> [OldMember] {
+    private func members(_ entries: [Member], of cluster: UInt64, _ given: [Response]) async -> [OldMember] {
         var members: [OldMember] = []
         for entry in entries {
             var member = OldMember(entry: entry)
@@ -116,13 +116,13 @@ package struct AdoptionSurvey: Sendable {
             if own == nil, urls.isEmpty, !entry.clientURLs.isEmpty {
                 member.failure = "\(entry.clientURLs[0]) cannot be reached from here, so name it in --endpoints as well"
             }
-            for answer in [own].compactMap(\.self) + others {
-                switch answer.result {
+            for response in [own].compactMap(\.self) + others {
+                switch response.result {
                 // A URL such as http://localhost:2379 may lead to another member from here.
                 case .success(let status) where status.header.memberID == entry.id && status.header.clusterID == cluster:
-                    if member.status == nil { (member.endpoint, member.status) = (answer.endpoint, status) }
-                case .success: member.failure = member.failure ?? "another member answers at \(answer.endpoint)"
-                case .failure(let error): member.failure = member.failure ?? "\(answer.endpoint): \(error)"
+                    if member.status == nil { (member.endpoint, member.status) = (response.endpoint, status) }
+                case .success: member.failure = member.failure ?? "another member answers at \(response.endpoint)"
+                case .failure(let error): member.failure = member.failure ?? "\(response.endpoint): \(error)"
                 }
             }
             if member.status != nil { member.failure = nil }
@@ -180,10 +180,10 @@ package struct AdoptionSurvey: Sendable {
 
     // MARK: What goes wrong
 
-    private static func silence(_ answers: [Answer]) -> CommandError {
-        let reasons = answers.map { answer -> String in
-            guard case .failure(let error) = answer.result else { return answer.endpoint }
-            return "  \(answer.endpoint): \(error)"
+    private static func silence(_ responses: [Response]) -> CommandError {
+        let reasons = responses.map { response -> String in
+            guard case .failure(let error) = response.result else { return response.endpoint }
+            return "  \(response.endpoint): \(error)"
         }
         return CommandError(
             .failed,

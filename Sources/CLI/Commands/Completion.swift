@@ -90,8 +90,8 @@ struct NamesOnOffer {
 
     private func list(_ plural: String, everywhere: Bool = false) -> [Node] {
         let namespace = self.value(of: ["-n", "--namespace"]) ?? "default"
-        let answer = self.ask(ControllerClient.path(plural, namespace: everywhere ? nil : namespace))
-        return answer.flatMap { try? Codec.node($0) }?["items"]?.sequence ?? []
+        let response = self.ask(ControllerClient.path(plural, namespace: everywhere ? nil : namespace))
+        return response.flatMap { try? Codec.node($0) }?["items"]?.sequence ?? []
     }
 
     /// What was given for an option; nil where it was not.

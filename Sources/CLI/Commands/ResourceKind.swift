@@ -22,7 +22,7 @@ enum ResourceKind: String, CaseIterable, Sendable, ExpressibleByArgument {
     /// - Throws: What to type instead.
     static func named(_ word: String) throws(ValidationError) -> ResourceKind {
         if let kind = Self(argument: word) { return kind }
-        let near = Orders.nearest(word, in: Self.allValueStrings)
+        let near = OneTimeRequests.nearest(word, in: Self.allValueStrings)
         let kinds = Self.allCases.map { "\($0.rawValue) (\($0.names[4]))" }.joined(separator: ", ")
         let remedy = near.map { "did you mean \($0)?" } ?? "there are \(kinds)."
         throw ValidationError("There is no kind \(quoted(word)); \(remedy)")

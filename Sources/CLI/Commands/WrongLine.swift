@@ -23,7 +23,7 @@ enum WrongLine {
             guard !commands.isEmpty, !word.hasPrefix("-"), word != "help" else { return nil }
             guard let next = commands.first(where: { $0._commandName == word }) else {
                 let known = path == "quorate" ? Habits.commands[word] : nil
-                let near = known ?? Orders.nearest(word, in: commands.map { $0._commandName })
+                let near = known ?? OneTimeRequests.nearest(word, in: commands.map { $0._commandName })
                 let remedy = near.map { "did you mean \($0)?" } ?? "\(path) --help shows all."
                 return "Error: There is no command \(quoted(word)); \(remedy)"
             }

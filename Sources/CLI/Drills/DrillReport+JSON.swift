@@ -61,7 +61,7 @@ extension DrillStepReport {
     }
 }
 
-extension SlowestAnswers {
+extension SlowestResponses {
     fileprivate var document: Node { .mapping(["write": seconds(self.write), "read": seconds(self.read)]) }
 }
 

@@ -73,9 +73,9 @@ public struct DrillStepReport: Sendable, Hashable {
     public var withoutWrites: Duration = .zero
     public var withoutReads: Duration = .zero
     /// Before the fault, from it until the cluster had recovered, and after.
-    public var before = SlowestAnswers()
-    public var during = SlowestAnswers()
-    public var after = SlowestAnswers()
+    public var before = SlowestResponses()
+    public var during = SlowestResponses()
+    public var after = SlowestResponses()
     public var lostWrites = 0
     /// Events that a watch did not deliver.
     public var missedEvents = 0
@@ -94,8 +94,8 @@ public struct DrillStepReport: Sendable, Hashable {
     public var isPassed: Bool { self.objectives.allSatisfy(\.isPassed) }
 }
 
-/// The slowest answers in a span of time; nil where there was none.
-public struct SlowestAnswers: Sendable, Hashable {
+/// The highest latencies in an interval; nil if there was no response.
+public struct SlowestResponses: Sendable, Hashable {
     public var write: Duration?
     public var read: Duration?
 

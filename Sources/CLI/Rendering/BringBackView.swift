@@ -5,7 +5,7 @@ package import Resources
 package enum BringBackView {
     /// Every key that comes back, and then what does not, so that the end says what counts.
     package static func list(
-        _ keys: [UndeleteKey], _ findings: UndeleteFindings, in order: UndeleteOrder, style: Style
+        _ keys: [UndeleteKey], _ findings: UndeleteFindings, in order: UndeleteRequest, style: Style
     ) -> [String] {
         let place = order.prefix.isEmpty ? "" : " below \(order.prefix)"
         let back = keys.filter { $0.fate == .comesBack }

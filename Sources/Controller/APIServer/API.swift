@@ -48,7 +48,7 @@ struct API: Sendable {
     }
 
     /// Errors become a `Status`.
-    func respond(to request: APIRequest) async -> Answer {
+    func respond(to request: APIRequest) async -> APIResponse {
         do throws(StatusError) {
             return try await self.route(request)
         } catch {
@@ -56,7 +56,7 @@ struct API: Sendable {
         }
     }
 
-    private func route(_ request: APIRequest) async throws(StatusError) -> Answer {
+    private func route(_ request: APIRequest) async throws(StatusError) -> APIResponse {
         let path = request.path
         if path.starts(with: ["apis", Names.group, Names.version]) {
             return try await self.group(request, Array(path.dropFirst(3)))
@@ -88,7 +88,7 @@ struct API: Sendable {
     }
 
     /// The command with which another machine joins, in a line of text.
-    private func join() async throws(StatusError) -> Answer {
+    private func join() async throws(StatusError) -> APIResponse {
         guard let command = self.joinCommand else {
             throw StatusError(
                 409, "Conflict", "no machine can join this controller: start it with quorate run --join-listen HOST:PORT")
@@ -106,7 +106,7 @@ struct API: Sendable {
     }
 
     /// What follows `/apis/quorate.dev/v1alpha1`.
-    private func group(_ request: APIRequest, _ path: [String]) async throws(StatusError) -> Answer {
+    private func group(_ request: APIRequest, _ path: [String]) async throws(StatusError) -> APIResponse {
         if path.isEmpty { return try self.read(request, Discovery.resources) }
         let isNamespaced = path.count >= 3 && path[0] == "namespaces"
         let rest = isNamespaced ? Array(path.dropFirst(2)) : path
@@ -137,7 +137,7 @@ struct API: Sendable {
     }
 
     /// What follows `/api/v1`: events, and the one namespace.
-    private func core(_ request: APIRequest, _ path: [String]) async throws(StatusError) -> Answer {
+    private func core(_ request: APIRequest, _ path: [String]) async throws(StatusError) -> APIResponse {
         switch path.count {
         case 0: return try self.read(request, Discovery.coreResources)
         case 1 where path == ["namespaces"]: return try self.read(request, Discovery.namespaces)
@@ -149,7 +149,7 @@ struct API: Sendable {
         }
     }
 
-    private func events(_ request: APIRequest, namespace: String?) async throws(StatusError) -> Answer {
+    private func events(_ request: APIRequest, namespace: String?) async throws(StatusError) -> APIResponse {
         guard request.method == "GET" else { throw .methodNotAllowed(request.method) }
         try QueryOption.check(request, request.isWatch ? .watch : .list)
         do {
@@ -160,7 +160,7 @@ struct API: Sendable {
         }
     }
 
-    private func read(_ request: APIRequest, _ document: Node) throws(StatusError) -> Answer {
+    private func read(_ request: APIRequest, _ document: Node) throws(StatusError) -> APIResponse {
         guard request.method == "GET" else { throw .methodNotAllowed(request.method) }
         return .json(200, document)
     }

@@ -9,7 +9,7 @@ extension PlanProvider {
 
 extension API {
     /// Serves what there is to restore a cluster from, at `etcdclusters/NAME/backups`.
-    func backups(_ request: APIRequest, _ target: ResourcePath) async throws(StatusError) -> Answer {
+    func backups(_ request: APIRequest, _ target: ResourcePath) async throws(StatusError) -> APIResponse {
         guard request.method == "GET" else { throw .methodNotAllowed(request.method) }
         try QueryOption.check(request, .use)
         do {

@@ -23,7 +23,7 @@ struct Listing: Sendable {
     /// Keys read with one request.
     private static let pageSize: Int64 = 500
 
-    func respond(to request: APIRequest, _ collection: ObjectCollection, namespace: String?) async throws -> Answer {
+    func respond(to request: APIRequest, _ collection: ObjectCollection, namespace: String?) async throws -> APIResponse {
         let selector = try Selector(request, hasField: collection.hasField)
         let presentation = Presentation(collection, for: request) { self.clock.now() }
         let start = try Start(request)

@@ -24,7 +24,7 @@ struct MemberLogs: Sendable {
         }
     }
 
-    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> Answer {
+    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> APIResponse {
         guard request.method == "GET" else { throw .methodNotAllowed(request.method) }
         let part = try self.part(request)
         let cluster: EtcdCluster
@@ -37,7 +37,7 @@ struct MemberLogs: Sendable {
         guard let name = request.query["member"] else { return .log(try await self.all(of: cluster, part)) }
         guard let member = cluster.status.members.first(where: { $0.name == name }) else {
             let names = cluster.status.members.map(\.name)
-            let near = Orders.nearest(name, in: names).map { "did you mean \($0)?" }
+            let near = OneTimeRequests.nearest(name, in: names).map { "did you mean \($0)?" }
             let others = names.isEmpty ? "it has none yet" : "it has \(names.joined(separator: ", "))"
             throw StatusError(404, "NotFound", "\(cluster.metadata.name) has no member \(quoted(name)); \(near ?? others)")
         }

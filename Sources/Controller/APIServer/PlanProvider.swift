@@ -26,7 +26,7 @@ extension API {
     /// Answers with the plan of a cluster as it is wanted now.
     func plan(
         _ request: APIRequest, _ target: ResourcePath, by endpoint: any ResourceServing
-    ) async throws(StatusError) -> Answer {
+    ) async throws(StatusError) -> APIResponse {
         // A spec that is sent along is planned for, whatever the files say.
         guard request.body.isEmpty, let namespace = target.namespace, let name = target.name else {
             return try await endpoint.respond(to: request, target)

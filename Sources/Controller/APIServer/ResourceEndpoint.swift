@@ -15,7 +15,7 @@ struct ResourcePath: Sendable {
 
 /// One kind of resource under the API's group and version.
 protocol ResourceServing: Sendable {
-    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> Answer
+    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> APIResponse
 }
 
 /// Reads and writes the resources of one type. What a request changes is decided by ``ResourceRules``, which cannot write, and
@@ -30,7 +30,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     /// Certifies the public key (PEM) of a client by name; nil for types that have no clients.
     var certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)?
     /// Brings deleted keys back; nil for types that have none.
-    var undelete: (@Sendable (Object, UndeleteOrder) -> AsyncStream<[UndeleteNews]>)?
+    var undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteNews]>)?
     /// Nil for types that cannot be scaled.
     var scale: (@Sendable (Object) -> Scale)?
 
@@ -42,7 +42,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         listing: Listing, clock: any WallClock, scale: (@Sendable (Object) -> Scale)? = nil,
         plan: (@Sendable (Object, Object.Spec?) async throws -> Plan)? = nil,
         certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)? = nil,
-        undelete: (@Sendable (Object, UndeleteOrder) -> AsyncStream<[UndeleteNews]>)? = nil
+        undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteNews]>)? = nil
     ) {
         self.certify = certify
         self.undelete = undelete
@@ -54,7 +54,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         self.plan = plan
     }
 
-    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> Answer {
+    func respond(to request: APIRequest, _ path: ResourcePath) async throws(StatusError) -> APIResponse {
         do {
             guard let verb = Verb(request, path) else { return try await self.answer(request, path) }
             try QueryOption.check(request, verb)
@@ -65,7 +65,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         }
     }
 
-    private func answer(_ request: APIRequest, _ path: ResourcePath) async throws -> Answer {
+    private func answer(_ request: APIRequest, _ path: ResourcePath) async throws -> APIResponse {
         guard let namespace = path.namespace, let name = path.name else { return try await self.all(request, path) }
         let target = ObjectPath(namespace: namespace, name: name)
         switch (path.subresource, request.method) {
@@ -81,7 +81,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         }
     }
 
-    private func all(_ request: APIRequest, _ path: ResourcePath) async throws -> Answer {
+    private func all(_ request: APIRequest, _ path: ResourcePath) async throws -> APIResponse {
         switch request.method {
         case "GET": return try await self.listing.respond(to: request, self.collection, namespace: path.namespace)
         case "POST":
@@ -94,7 +94,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
 
     // MARK: Changing
 
-    private func create(_ desired: Object, _ request: APIRequest) async throws -> Answer {
+    private func create(_ desired: Object, _ request: APIRequest) async throws -> APIResponse {
         let name = desired.metadata.name
         do {
             return self.show(try await self.make(request) { try await self.rules.create(desired) }, request)
@@ -108,7 +108,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         }
     }
 
-    private func change(_ request: APIRequest, _ target: ObjectPath, isStatus: Bool) async throws -> Answer {
+    private func change(_ request: APIRequest, _ target: ObjectPath, isStatus: Bool) async throws -> APIResponse {
         let rules = self.rules
         let decide: () async throws -> ObjectChange<Object>
         switch (request.method, isStatus) {
@@ -167,7 +167,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     }
 
     /// Reads or changes the number of members, under the same rules as any change of the spec.
-    private func scale(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
+    private func scale(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let scale = self.scale else { throw StatusError.unknownPath(request.target) }
         let rules = self.rules
         switch request.method {
@@ -188,7 +188,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
 
     // MARK: Asking
 
-    private func plan(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
+    private func plan(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let plan = self.plan else { throw StatusError.unknownPath(request.target) }
         guard request.method == "POST", !request.body.isEmpty else {
             return .json(200, try await plan(try await self.rules.existing(target), nil).document)
@@ -207,7 +207,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
 
     /// `{"name": "alice", "publicKey": "-----BEGIN PUBLIC KEY-----…"}`. The private key never comes here.
     /// An empty name asks for a certificate without a common name.
-    private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
+    private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let certify = self.certify else { throw StatusError.unknownPath(request.target) }
         if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate has no dry run: leave out dryRun") }
         let body = try request.document()
@@ -228,12 +228,12 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     }
 
     /// Answers line by line, since it may take long, and the keys may be many.
-    private func undelete(_ request: APIRequest, _ target: ObjectPath) async throws -> Answer {
+    private func undelete(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let undelete = self.undelete else { throw StatusError.unknownPath(request.target) }
         let document = try request.document()
-        var order: UndeleteOrder
+        var order: UndeleteRequest
         do throws(SpecErrors) {
-            order = try UndeleteOrder(document: document, file: "")
+            order = try UndeleteRequest(document: document, file: "")
         } catch {
             throw StatusError.badRequest(error.description)
         }
@@ -243,7 +243,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
 
     // MARK: Showing
 
-    private func show(_ change: ObjectChange<Object>, _ request: APIRequest) -> Answer {
+    private func show(_ change: ObjectChange<Object>, _ request: APIRequest) -> APIResponse {
         switch change {
         case .create(let object): self.show(object, request, code: 201)
         case .update(let object): self.show(object, request)
@@ -252,7 +252,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         }
     }
 
-    private func show(_ object: Object, _ request: APIRequest, code: Int = 200, isGone: Bool = false) -> Answer {
+    private func show(_ object: Object, _ request: APIRequest, code: Int = 200, isGone: Bool = false) -> APIResponse {
         let presentation = Presentation(self.collection, for: request) { self.clock.now() }
         // `kubectl apply` compares by itself, and calls what is as wished "unchanged", whether it stays or not.
         let isGoing =

@@ -98,7 +98,7 @@ final class Responder: Sendable {
         return String(authority.prefix { $0 != ":" })
     }
 
-    private func response(_ answer: Answer) -> HTTP1Response {
+    private func response(_ answer: APIResponse) -> HTTP1Response {
         switch answer {
         case .json(let code, let document, let warning):
             var headers = Self.headers("application/json")

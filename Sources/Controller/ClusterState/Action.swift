@@ -39,7 +39,7 @@ public enum Action: Sendable, Hashable {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it.
     case proveSnapshot(SnapshotManifest, VerificationSpec.Level, order: VerificationStatus.Order)
     /// Restores a target on a copy, to find out what it yields. Changes neither the cluster nor its backups.
-    case resolveTarget(TargetQuestion)
+    case resolveTarget(TargetQuery)
     /// Removes the copy that was kept for a restore.
     case discardStagedData
     /// Writes the restored data into a member's data directory, as the only member of a new cluster.

@@ -2,8 +2,8 @@ public import Backups
 public import Domain
 public import Platform
 
-/// The target of a restore, and the data to reach it from.
-public struct TargetQuestion: Sendable, Hashable {
+/// A restore target, and the data to resolve it against.
+public struct TargetQuery: Sendable, Hashable {
     /// The restore that asks; empty for a cluster that is to be created.
     public var asker: String
     public var target: RestoreTarget
@@ -51,8 +51,8 @@ public struct TargetQuestion: Sendable, Hashable {
     }
 }
 
-/// The result of a ``TargetQuestion``.
-public struct TargetAnswer: Sendable, Hashable {
+/// The result of a ``TargetQuery``.
+public struct TargetQueryResult: Sendable, Hashable {
     /// The action that asked.
     public var question: ActionID
     public var resolution: TargetResolution

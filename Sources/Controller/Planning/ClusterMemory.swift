@@ -37,7 +37,7 @@ public struct ClusterMemory: Sendable, Hashable {
     /// Approved restores whose build began without quorum, and includes the writes after the snapshot.
     public var restoresAfterQuorumLoss: Set<String> = []
     /// What restore targets were resolved to, by the restore that asked.
-    public var resolved: [String: TargetAnswer] = [:]
+    public var resolved: [String: TargetQueryResult] = [:]
     /// The highest revision seen of the present cluster: the status is written less often than revisions pass.
     public var revision: Int64 = 0
     public var data = DataCheck()
@@ -148,7 +148,7 @@ public struct ClusterMemory: Sendable, Hashable {
             // Its hash and its pages were checked before it was listed. One that was there already was not looked at again.
             self.verification = Verification(uri: manifest.uri, time: now)
         case (.resolveTarget(let question), .resolved(let resolution)):
-            self.resolved[question.asker] = TargetAnswer(question: action.id, resolution: resolution, time: now)
+            self.resolved[question.asker] = TargetQueryResult(question: action.id, resolution: resolution, time: now)
             guard case .restorable(let resolved) = resolution else { break }
             if question.stagesData { self.hasStagedData = true }
             if let snapshot = resolved.snapshot { self.verification = Verification(uri: snapshot.uri, time: now) }

@@ -6,12 +6,12 @@ public func decide(_ input: DecisionInput) -> Decision {
     builder.followTroubles()
     builder.measureArchive()
     builder.completeGrownRestores()
-    builder.endOrders()
+    builder.expireRequests()
     builder.superviseJobs()
     builder.followProof()
     builder.completeSnapshots()
     builder.reportStoreOwnership()
-    builder.followRestartOrder()
+    builder.followRestartRequest()
     if let turn = builder.firstResult(of: availabilityRules) { return builder.decision(turn) }
     var turn = builder.firstResult(of: changeRules)
     // A rule that only waits, as for a learner that hangs, does not hold up backups and maintenance.

@@ -1,8 +1,7 @@
 public import Platform
 
-/// What a person orders with `quorate restart`: that members are started anew, once. The order stands in an annotation of the
-/// cluster, and another text there is another order.
-public struct RestartOrder: Sendable, Hashable {
+/// A rolling restart requested with `quorate restart`. It is an annotation on the cluster, and each new value is a new request.
+public struct RestartRequest: Sendable, Hashable {
     /// Unlike the annotations of the controller's own, it is for people to write.
     public static let annotation = "requests.quorate.dev/restart"
 
@@ -26,7 +25,7 @@ public struct RestartOrder: Sendable, Hashable {
     /// An order of this moment.
     /// - Parameter last: The one before, which may have been given by a clock that is ahead.
     public init(_ members: [String], at now: Timestamp, after last: RestartStatus?) {
-        let before = last.flatMap { RestartOrder($0.order)?.time }
+        let before = last.flatMap { RestartRequest($0.order)?.time }
         self.init(id: (before.map { max(now, $0 + .nanoseconds(1)) } ?? now).rfc3339, members: members)
     }
 
@@ -37,7 +36,7 @@ public struct RestartOrder: Sendable, Hashable {
     /// Whether it is still to be taken up. One of an earlier time than the last is not: it came back with an older text of the
     /// object.
     public func isNew(after last: RestartStatus?) -> Bool {
-        guard let last, let other = RestartOrder(last.order) else { return true }
+        guard let last, let other = RestartRequest(last.order) else { return true }
         guard self != other else { return false }
         guard let mine = self.time, let theirs = other.time else { return true }
         return mine >= theirs

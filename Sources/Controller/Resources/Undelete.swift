@@ -1,7 +1,7 @@
 public import Domain
 
-/// Which keys are to come back into a running cluster: those that were there at a moment and are missing now.
-public struct UndeleteOrder: Sendable, Hashable {
+/// Selects the keys to restore into a running cluster: those that existed at a point in time and are missing now.
+public struct UndeleteRequest: Sendable, Hashable {
     /// All keys that begin so; bytes that are not printable ASCII stand as `\xNN`. Empty for all keys.
     public var prefix: String
     /// The latest means a snapshot alone: the newest, or the one that is named.

@@ -39,9 +39,9 @@ final class PingResponder: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         if self.answers.readableBytes > 0, !self.isClosed {
-            let answers = self.answers
+            let responses = self.answers
             self.answers = ByteBuffer()
-            context.writeAndFlush(Self.wrapOutboundOut(answers), promise: nil)
+            context.writeAndFlush(Self.wrapOutboundOut(responses), promise: nil)
         }
         context.fireChannelReadComplete()
     }

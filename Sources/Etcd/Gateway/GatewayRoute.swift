@@ -78,11 +78,11 @@ public struct GatewayRoute: Sendable {
 
     /// - Throws: An answer that cannot be read.
     public func json(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
-        let answer: any ListedMessage
-        do throws(WireError) { answer = try self.method.response.init(decoding: message) } catch {
+        let response: any ListedMessage
+        do throws(WireError) { response = try self.method.response.init(decoding: message) } catch {
             throw GatewayError(code: 13, "\(error)")
         }
-        return JSONText.message(answer, self.style)
+        return JSONText.message(response, self.style)
     }
 
     /// One of many answers, as a line.

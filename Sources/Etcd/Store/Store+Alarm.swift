@@ -4,25 +4,25 @@ extension Store {
     mutating func alarm(_ request: AlarmRequest) throws(StoreError) -> AlarmResponse {
         let alarm = AlarmMember(memberID: request.memberID, alarm: request.alarm)
         let place = self.alarms.firstIndex(of: alarm)
-        var answer: [AlarmMember] = []
+        var response: [AlarmMember] = []
         switch request.action {
         case .get:
-            answer = self.alarms.filter { request.alarm == .none || $0.alarm == request.alarm }
+            response = self.alarms.filter { request.alarm == .none || $0.alarm == request.alarm }
         case .activate where alarm.alarm != .none:
             if place == nil {
                 try self.backend.put(alarm.encoded(), [], in: .alarm)
                 self.alarms.append(alarm)
                 self.alarms.sort { $0.precedes($1) }
             }
-            answer = [alarm]
+            response = [alarm]
         case .deactivate:
             guard let place else { break }
             try self.backend.remove(alarm.encoded(), in: .alarm)
             self.alarms.remove(at: place)
-            answer = [alarm]
+            response = [alarm]
         case .activate: break
         }
-        return AlarmResponse(header: self.header, alarms: answer)
+        return AlarmResponse(header: self.header, alarms: response)
     }
 
     /// What an alarm forbids: any use of a corrupt store, and whatever makes a full one grow.

@@ -21,9 +21,9 @@ public final class KubernetesClient: Sendable {
 
     /// - Returns: Nil where there is no such object. A kind that the server does not have is an error, `notFound`.
     public func get(_ kind: KubernetesKind, _ namespace: String?, _ name: String) async throws(KubernetesError) -> Node? {
-        let answer = try await self.send(kind, KubernetesRequest("GET", kind.path(namespace: namespace, name: name)))
-        if answer.status == 404, Self.isMissing(name, answer) { return nil }
-        return try Self.object(answer)
+        let response = try await self.send(kind, KubernetesRequest("GET", kind.path(namespace: namespace, name: name)))
+        if response.status == 404, Self.isMissing(name, response) { return nil }
+        return try Self.object(response)
     }
 
     /// All objects, page by page, as a quorum of the store has them.
@@ -109,10 +109,10 @@ public final class KubernetesClient: Sendable {
             "apiVersion": "v1", "kind": "DeleteOptions", "preconditions": .mapping(["uid": .string(uid)]),
         ])
         let request = KubernetesRequest("DELETE", kind.path(namespace: namespace, name: name), body: options.json())
-        let answer = try await self.send(kind, request)
-        if answer.status == 404, Self.isMissing(name, answer) { return }
+        let response = try await self.send(kind, request)
+        if response.status == 404, Self.isMissing(name, response) { return }
         do throws(KubernetesError) {
-            _ = try Self.object(answer)
+            _ = try Self.object(response)
         } catch {
             guard error.code == .conflict else { throw error }
             // Either another object has the name, or this one changed at the same moment.
@@ -124,9 +124,9 @@ public final class KubernetesClient: Sendable {
     /// Whether the server has a kind, in that version.
     public func serves(_ kind: KubernetesKind) async throws(KubernetesError) -> Bool {
         let path = kind.group.isEmpty ? "/api/\(kind.version)" : "/apis/\(kind.group)/\(kind.version)"
-        let answer = try await self.send(kind, KubernetesRequest("GET", path))
-        if answer.status == 404 { return false }
-        let resources = try Self.object(answer)["resources"]?.sequence ?? []
+        let response = try await self.send(kind, KubernetesRequest("GET", path))
+        if response.status == 404 { return false }
+        let resources = try Self.object(response)["resources"]?.sequence ?? []
         return resources.contains { $0["name"]?.string == kind.plural }
     }
 
@@ -142,7 +142,7 @@ public final class KubernetesClient: Sendable {
     /// Sends a request, again where that is safe and of use.
     private func send(
         _ kind: KubernetesKind, _ request: KubernetesRequest
-    ) async throws(KubernetesError) -> KubernetesAnswer {
+    ) async throws(KubernetesError) -> KubernetesResponse {
         var request = request
         // Who holds a lease asks again himself, and has little time.
         if kind == .lease {
@@ -152,7 +152,7 @@ public final class KubernetesClient: Sendable {
         var repeats = Repeats(isRead: request.method == "GET")
         while true {
             try await self.awaitTurn()
-            let result: Result<KubernetesAnswer, KubernetesError>
+            let result: Result<KubernetesResponse, KubernetesError>
             do throws(KubernetesError) { result = .success(try await self.connection.send(request)) } catch {
                 result = .failure(error)
             }
@@ -174,16 +174,16 @@ public final class KubernetesClient: Sendable {
     }
 
     /// The object of an answer.
-    private static func object(_ answer: KubernetesAnswer) throws(KubernetesError) -> Node {
-        guard (200..<300).contains(answer.status) else { throw KubernetesError(answer) }
-        do { return try Node.read(json: answer.body, limits: .kubernetes) } catch {
+    private static func object(_ response: KubernetesResponse) throws(KubernetesError) -> Node {
+        guard (200..<300).contains(response.status) else { throw KubernetesError(response) }
+        do { return try Node.read(json: response.body, limits: .kubernetes) } catch {
             throw KubernetesError(.other, "the API server's answer is not JSON: \(error)")
         }
     }
 
     /// Whether an answer says that an object is not there, and not that its whole kind is not.
-    private static func isMissing(_ name: String, _ answer: KubernetesAnswer) -> Bool {
-        let status = try? Node.read(json: answer.body, limits: .kubernetes)
+    private static func isMissing(_ name: String, _ response: KubernetesResponse) -> Bool {
+        let status = try? Node.read(json: response.body, limits: .kubernetes)
         return status?["details"]?["name"]?.string == name
     }
 }

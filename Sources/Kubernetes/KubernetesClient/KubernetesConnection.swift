@@ -1,7 +1,7 @@
 /// Carries requests to an API server. `quorate` has the one over HTTPS; tests have a server in memory.
 public protocol KubernetesConnection: Sendable {
     /// - Throws: ``KubernetesError`` with code `unavailable` where no answer came. A change may have been made all the same.
-    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesAnswer
+    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse
     /// Hands over each line of an answer that goes on, as those of watches do. Returns when the server ends it.
     func stream(
         _ request: KubernetesRequest, onLine: @escaping @Sendable ([UInt8]) async -> Void
@@ -34,8 +34,8 @@ public struct KubernetesRequest: Sendable, Hashable {
     }
 }
 
-/// What the API server answered to a request.
-public struct KubernetesAnswer: Sendable, Hashable {
+/// A response of the API server.
+public struct KubernetesResponse: Sendable, Hashable {
     public var status: Int
     public var body: [UInt8]
     /// From the header `Retry-After`.

@@ -2,11 +2,11 @@ internal import YAML
 
 extension KubernetesError {
     /// What an answer that is none of success says.
-    public init(_ answer: KubernetesAnswer) {
-        let status = try? Node.read(json: answer.body, limits: .kubernetes)
-        self.init(status: status, code: answer.status, retryAfter: answer.retryAfter)
-        if status == nil, !answer.body.isEmpty {
-            self.message += ": " + String(decoding: answer.body.prefix(200), as: UTF8.self)
+    public init(_ response: KubernetesResponse) {
+        let status = try? Node.read(json: response.body, limits: .kubernetes)
+        self.init(status: status, code: response.status, retryAfter: response.retryAfter)
+        if status == nil, !response.body.isEmpty {
+            self.message += ": " + String(decoding: response.body.prefix(200), as: UTF8.self)
         }
     }
 

@@ -21,13 +21,13 @@ struct Repeats {
     init(isRead: Bool) { self.isRead = isRead }
 
     /// - Returns: Nil if the result stands.
-    mutating func pause(after result: Result<KubernetesAnswer, KubernetesError>) -> Duration? {
+    mutating func pause(after result: Result<KubernetesResponse, KubernetesError>) -> Duration? {
         self.count += 1
         let asked: Duration?
         switch result {
-        case .success(let answer):
-            guard answer.status == 429 || answer.status >= 500 else { return nil }
-            asked = answer.retryAfter
+        case .success(let response):
+            guard response.status == 429 || response.status >= 500 else { return nil }
+            asked = response.retryAfter
         case .failure(let error):
             guard error.code == .unavailable else { return nil }
             asked = error.retryAfter

@@ -141,7 +141,7 @@ public struct ChosenRuntime: Runtime {
 
     public func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? {
+    ) async throws(RuntimeError) -> DataRequest? {
         try await self.runtime(of: cluster).needsData(member, of: cluster, from: origin)
     }
 

@@ -26,8 +26,8 @@ public struct JoinRequest: Codable, Sendable {
     public var machine: String?
 }
 
-/// What it gets.
-public struct JoinAnswer: Codable, Sendable {
+/// The certificate that a host receives when it joins.
+public struct JoinResponse: Codable, Sendable {
     /// PEM, as is the authority that it is by.
     public var certificate: String
     public var authority: String
@@ -49,7 +49,7 @@ public protocol Registrar: Sendable {
     /// The authority of controllers and agents, PEM.
     func authority() async throws(RuntimeError) -> String
     /// - Parameter address: Where the request comes from.
-    func admit(_ request: JoinRequest, from address: String) async throws(RuntimeError) -> JoinAnswer
+    func admit(_ request: JoinRequest, from address: String) async throws(RuntimeError) -> JoinResponse
     /// For the server that machines join at.
     func security(hosts: [String]) async throws(RuntimeError) -> ServerSecurity
 }
@@ -141,7 +141,7 @@ extension AgentIdentity {
         let host = host.map { HostAndPort(host: $0, port: port).host }
         let machine = try self.machine(on: disk)
         let http = HTTPClient.make(connectTimeout: .seconds(5), retriesConnection: true)
-        let result: Result<JoinAnswer, RuntimeError>
+        let result: Result<JoinResponse, RuntimeError>
         let pair = KeyPair()
         do throws(RuntimeError) {
             let door = Door(http: http, controller: controller)
@@ -153,10 +153,10 @@ extension AgentIdentity {
             result = .failure(error)
         }
         try? await http.shutdown()
-        let answer = try result.get()
-        try self.store(answer, key: pair, on: disk)
-        return "this machine has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: answer.host, port: port))"
-            + (answer.remark.map { "; \($0)" } ?? "")
+        let response = try result.get()
+        try self.store(response, key: pair, on: disk)
+        return "this machine has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"
+            + (response.remark.map { "; \($0)" } ?? "")
     }
 }
 
@@ -170,11 +170,11 @@ private struct Door {
         var anybody = TLSConfiguration.makeClientConfiguration()
         anybody.certificateVerification = .none
         anybody.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
-        let answer = try await self.send(.GET, "/authority", [], anybody)
-        if answer.status == 429 || answer.status == 503, let message = AgentMessage(received: answer.body) {
+        let response = try await self.send(.GET, "/authority", [], anybody)
+        if response.status == 429 || response.status == 503, let message = AgentMessage(received: response.body) {
             throw try message.value(RuntimeError.self)
         }
-        let text = String(decoding: answer.body, as: UTF8.self)
+        let text = String(decoding: response.body, as: UTF8.self)
         guard JoinToken.fingerprint(of: text) == token.fingerprint else {
             throw RuntimeError(
                 .refused, "the server at \(self.controller) is not the controller that made the token: nothing was sent to it"
@@ -183,18 +183,18 @@ private struct Door {
         return text
     }
 
-    func enter(_ request: JoinRequest, _ authority: String) async throws(RuntimeError) -> JoinAnswer {
+    func enter(_ request: JoinRequest, _ authority: String) async throws(RuntimeError) -> JoinResponse {
         let security: TLSConfiguration
         do { security = try .client(certificate: nil, key: nil, authorities: authority) } catch {
             throw RuntimeError(.other, "\(error)")
         }
         let body = (try? JSONEncoder().encode(request)).map { [UInt8]($0) } ?? []
-        let answer = try await self.send(.POST, "/join", body, security)
-        guard let message = AgentMessage(received: answer.body) else {
-            throw RuntimeError(.other, "\(self.controller) answers with status \(answer.status)")
+        let response = try await self.send(.POST, "/join", body, security)
+        guard let message = AgentMessage(received: response.body) else {
+            throw RuntimeError(.other, "\(self.controller) answers with status \(response.status)")
         }
-        guard answer.status == 200 else { throw try message.value(RuntimeError.self) }
-        return try message.value(JoinAnswer.self)
+        guard response.status == 200 else { throw try message.value(RuntimeError.self) }
+        return try message.value(JoinResponse.self)
     }
 
     private func send(

@@ -217,14 +217,14 @@ extension ProcessRuntime {
 
     public func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? {
+    ) async throws(RuntimeError) -> DataRequest? {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
         }
         if try self.holds(origin, directory, record) { return nil }
         try self.refuseUnlessEmpty(directory, member)
-        return DataWish(place: record.place(in: directory), directory: try self.makeRoom(in: directory))
+        return DataRequest(place: record.place(in: directory), directory: try self.makeRoom(in: directory))
     }
 
     public func fill(

@@ -97,7 +97,7 @@ public protocol Runtime: RuntimeReader {
     /// - Parameter origin: What the data is made from.
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish?
+    ) async throws(RuntimeError) -> DataRequest?
 
     /// Gives a stopped member the data directory that was written where ``needsData(_:of:from:)`` said. It is put in place
     /// whole, and is gone from where it was.
@@ -139,8 +139,8 @@ extension Runtime {
     }
 }
 
-/// Data that a member is to get.
-public struct DataWish: Sendable, Hashable {
+/// Describes the data that a member must be given before it starts.
+public struct DataRequest: Sendable, Hashable {
     /// Where the member is reached: its data names its peer URL.
     public var place: MemberLocation
     /// Where on this machine the data directory is to be written: an absolute path that is not used yet.

@@ -25,7 +25,7 @@ public struct Mounts: Sendable, Hashable {
 
 /// A claim that a person has to do something about.
 public struct WaitingClaim: Sendable, Hashable {
-    public enum Wish: String, Sendable, Hashable, CaseIterable {
+    public enum Request: String, Sendable, Hashable, CaseIterable {
         /// To have a volume at all.
         case volume = "Bind claims"
         /// To have another size. Its member runs on meanwhile.
@@ -33,15 +33,15 @@ public struct WaitingClaim: Sendable, Hashable {
     }
 
     public var name: String
-    public var wish: Wish
+    public var wish: Request
     /// Why it waits, with the server's own words where there are any.
     public var reason: String
     /// When it goes on.
     public var remedy: String
 
-    public init(_ name: String, _ wish: Wish, reason: String, remedy: String) {
+    public init(_ name: String, _ request: Request, reason: String, remedy: String) {
         self.name = name
-        self.wish = wish
+        self.wish = request
         self.reason = reason
         self.remedy = remedy
     }

@@ -24,7 +24,7 @@ public enum RevisionChecker {
     }
 
     /// An answer, as far as its revision goes.
-    public struct Answer: Sendable, Hashable {
+    public struct Response: Sendable, Hashable {
         public var invoked: Int
         public var returned: Int
         public var revision: Int64
@@ -52,7 +52,7 @@ public enum RevisionChecker {
     }
 
     public static func violations(in operations: [Operation]) -> [Violation] {
-        self.violations(in: operations.map(Answer.init)).map { violation in
+        self.violations(in: operations.map(Response.init)).map { violation in
             var violation = violation
             violation.description += "\n  \(operations[violation.earlier])\n  \(operations[violation.later])"
             return violation
@@ -60,31 +60,31 @@ public enum RevisionChecker {
     }
 
     /// - Parameter answers: nil for an operation that was not answered with a revision.
-    public static func violations(in answers: [Answer?]) -> [Violation] {
+    public static func violations(in responses: [Response?]) -> [Violation] {
         var found: [Violation] = []
         var writers: [Int64: Int] = [:]
         /// The answer with the highest revision among those that have returned.
         var highest: (revision: Int64, answer: Int)?
         /// What `highest` was when an operation was invoked.
-        var floor: [(revision: Int64, answer: Int)?] = Array(repeating: nil, count: answers.count)
+        var floor: [(revision: Int64, answer: Int)?] = Array(repeating: nil, count: responses.count)
 
-        for event in Self.events(of: answers) {
-            guard event.isReturn, let answer = answers[event.answer] else {
+        for event in Self.events(of: responses) {
+            guard event.isReturn, let response = responses[event.answer] else {
                 floor[event.answer] = highest
                 continue
             }
-            let revision = answer.revision
+            let revision = response.revision
             func add(_ kind: Violation.Kind, _ earlier: Int, _ what: String) {
                 found.append(Violation(kind: kind, earlier: earlier, later: event.answer, description: what))
             }
-            if let floor = floor[event.answer], !answer.isSerializable {
+            if let floor = floor[event.answer], !response.isSerializable {
                 if revision < floor.revision {
                     add(.stale, floor.answer, "revision \(revision) after \(floor.revision) was acknowledged")
-                } else if revision == floor.revision, answer.hasWritten {
+                } else if revision == floor.revision, response.hasWritten {
                     add(.late, floor.answer, "revision \(revision) was there before the write began")
                 }
             }
-            if answer.hasWritten, let other = writers.updateValue(event.answer, forKey: revision) {
+            if response.hasWritten, let other = writers.updateValue(event.answer, forKey: revision) {
                 add(.duplicate, other, "revision \(revision) taken twice")
             }
             if revision > highest?.revision ?? .min { highest = (revision, event.answer) }
@@ -92,9 +92,9 @@ public enum RevisionChecker {
         return found
     }
 
-    private static func events(of answers: [Answer?]) -> [(time: Int, isReturn: Bool, answer: Int)] {
+    private static func events(of responses: [Response?]) -> [(time: Int, isReturn: Bool, answer: Int)] {
         var events: [(time: Int, isReturn: Bool, answer: Int)] = []
-        for (index, answer) in answers.enumerated() {
+        for (index, answer) in responses.enumerated() {
             guard let answer else { continue }
             events.append((answer.invoked, false, index))
             events.append((answer.returned, true, index))

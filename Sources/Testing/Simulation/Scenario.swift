@@ -253,7 +253,7 @@ extension Scenario {
     /// Whether all members run as another process in the end.
     private func restart(_ runner: inout Runner) async -> Bool {
         let before = await runner.cluster(Self.cluster)?.status.members.map(\.pid) ?? []
-        await runner.change(Self.cluster) { $0.metadata.annotations[RestartOrder.annotation] = "now" }
+        await runner.change(Self.cluster) { $0.metadata.annotations[RestartRequest.annotation] = "now" }
         return await runner.run(Self.cluster) { standing, cluster in
             guard let status = cluster?.status, status.restart?.order == "now", status.restart?.waiting.isEmpty == true else {
                 return false

@@ -114,9 +114,9 @@ import Testing
     }
 
     @Test func aBumpPassesAllThatWasSeenOrImplied() {
-        func amount(_ wish: RevisionBump.Wish, _ restored: Int64, _ seen: Int64, _ after: UInt64, _ majority: Bool) -> Int64 {
+        func amount(_ request: RevisionBump.Request, _ restored: Int64, _ seen: Int64, _ after: UInt64, _ majority: Bool) -> Int64 {
             RevisionBump.amount(
-                wish, .init(restored: restored, highestSeen: seen, entriesAfter: after, hasMajority: majority))
+                request, .init(restored: restored, highestSeen: seen, entriesAfter: after, hasMajority: majority))
         }
         #expect(amount(.by(0), 10, 50, 5, false) == 0)
         #expect(amount(.by(7), 10, 50, 5, false) == 7)

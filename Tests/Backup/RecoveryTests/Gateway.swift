@@ -163,9 +163,9 @@ extension EtcdProcess {
             } else {
                 try await self.json("endpoint", "hashkv")
             }
-        let answer = try #require(node[0]?["HashKV"])
+        let response = try #require(node[0]?["HashKV"])
         return Hash(
-            revision: Gateway.number(answer["header"]?["revision"]) ?? 0, hash: Gateway.number(answer["hash"]) ?? 0,
-            compactRevision: Gateway.number(answer["compact_revision"]) ?? 0)
+            revision: Gateway.number(response["header"]?["revision"]) ?? 0, hash: Gateway.number(response["hash"]) ?? 0,
+            compactRevision: Gateway.number(response["compact_revision"]) ?? 0)
     }
 }

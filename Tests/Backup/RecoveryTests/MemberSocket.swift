@@ -99,10 +99,10 @@ final class HashCaller {
         try self.socket.send(
             Self.frame(1, flags: 4, stream: self.stream, headers)
                 + Self.frame(0, flags: 1, stream: self.stream, [0] + Self.bigEndian(UInt32(message.count)) + message))
-        let answer = try self.answer()
+        let response = try self.answer()
         self.stream += 2
-        guard answer.count > 5 else { throw TestSupportError("HashKV at \(revision): no answer") }
-        return try HashKVResponse(decoding: answer[5...])
+        guard response.count > 5 else { throw TestSupportError("HashKV at \(revision): no answer") }
+        return try HashKVResponse(decoding: response[5...])
     }
 
     /// The data of the stream until it ends.

@@ -127,9 +127,9 @@ struct OracleEnd {
         let gateway = Gateway(member)
         for lease in try gateway.call("lease/leases", [:])["leases"]?.sequence ?? [] {
             let id = Gateway.number(lease["ID"]) ?? 0
-            let answer = try gateway.call("lease/timetolive", ["ID": .string(String(id)), "keys": true])
-            let keys = Set((answer["keys"]?.sequence ?? []).compactMap(\.string))
-            self.leases[id] = Lease(granted: Gateway.number(answer["grantedTTL"]) ?? 0, keys: keys)
+            let response = try gateway.call("lease/timetolive", ["ID": .string(String(id)), "keys": true])
+            let keys = Set((response["keys"]?.sequence ?? []).compactMap(\.string))
+            self.leases[id] = Lease(granted: Gateway.number(response["grantedTTL"]) ?? 0, keys: keys)
         }
         for user in try gateway.call("auth/user/list", [:])["users"]?.sequence ?? [] {
             let roles = try gateway.call("auth/user/get", ["name": user])["roles"]?.sequence ?? []

@@ -87,9 +87,9 @@ struct OracleWorkload {
     }
 
     mutating func sample() throws {
-        let answer = try self.hashes.hash()
+        let response = try self.hashes.hash()
         let sample = Sample(
-            revision: answer.header.revision, compacted: answer.compactRevision, hash: answer.hash)
+            revision: response.header.revision, compacted: response.compactRevision, hash: response.hash)
         self.operations += 1
         self.revision = sample.revision
         self.samples.append(sample)
@@ -272,9 +272,9 @@ extension OracleWorkload {
         guard !self.users.isEmpty else { return }
         for (index, lane) in self.lanes.enumerated() { lane.token = nil; lane.user = self.users[index % self.users.count] }
         for user in Set(self.users).sorted() {
-            let answer = try Gateway(self.member).call("auth/authenticate", ["name": .string(user), "password": "secret"])
-            for lane in self.lanes where lane.user == user { lane.token = answer["token"]?.string }
-            if user == "root" { self.hashes.token = answer["token"]?.string }
+            let response = try Gateway(self.member).call("auth/authenticate", ["name": .string(user), "password": "secret"])
+            for lane in self.lanes where lane.user == user { lane.token = response["token"]?.string }
+            if user == "root" { self.hashes.token = response["token"]?.string }
         }
     }
 }
@@ -307,8 +307,8 @@ extension OracleWorkload {
     }
 
     private func add(_ url: String) async throws -> String {
-        let answer = try await self.changeMember("add", ["peerURLs": [.string(url)], "isLearner": true])
-        return try #require(answer["member"]?["ID"]?.string)
+        let response = try await self.changeMember("add", ["peerURLs": [.string(url)], "isLearner": true])
+        return try #require(response["member"]?["ID"]?.string)
     }
     /// Raft drops a change that comes before the one before it is applied, and etcd then waits for it for ever.
     @discardableResult
@@ -317,8 +317,8 @@ extension OracleWorkload {
         // It refuses while a member has not served for some seconds.
         return try await poll(every: .milliseconds(200), "member \(change)") {
             for _ in 0..<3 { try gateway.put("between", change) }
-            let (status, answer) = try gateway.post("cluster/member/\(change)", body)
-            return status == 200 ? answer : nil
+            let (status, response) = try gateway.post("cluster/member/\(change)", body)
+            return status == 200 ? response : nil
         }
     }
 }

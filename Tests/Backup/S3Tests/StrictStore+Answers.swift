@@ -120,21 +120,21 @@ extension StrictStore {
         guard let object = state.objects[key] else { return StrictAnswer(404, "NoSuchKey") }
         if state.tags == .weak, request.headers["if-match"] != nil { return StrictAnswer(412, "PreconditionFailed") }
         if let refusal = self.condition(request, key, state) { return refusal }
-        var answer = StrictAnswer(headers: ["etag": Self.tag(object.bytes), "last-modified": httpDate(object.modified)])
-        if state.tags == .weak { answer.headers["etag"] = "W/\(Self.tag(object.bytes))" }
+        var response = StrictAnswer(headers: ["etag": Self.tag(object.bytes), "last-modified": httpDate(object.modified)])
+        if state.tags == .weak { response.headers["etag"] = "W/\(Self.tag(object.bytes))" }
         guard let range = request.headers["range"] else {
-            answer.body = object.bytes
-            return answer
+            response.body = object.bytes
+            return response
         }
-        if state.tags == .hidden { answer.headers["etag"] = nil }
+        if state.tags == .hidden { response.headers["etag"] = nil }
         let numbers = range.dropFirst("bytes=".count).split(separator: "-").compactMap { Int($0) }
         guard numbers.count == 2, numbers[0] <= numbers[1] else { return StrictAnswer(400, "InvalidArgument") }
         guard numbers[0] < object.bytes.count else { return StrictAnswer(416, "InvalidRange") }
         let last = min(numbers[1], object.bytes.count - 1)
-        answer.status = 206
-        answer.headers["content-range"] = "bytes \(numbers[0])-\(last)/\(object.bytes.count)"
-        answer.body = Array(object.bytes[numbers[0]...last])
-        return answer
+        response.status = 206
+        response.headers["content-range"] = "bytes \(numbers[0])-\(last)/\(object.bytes.count)"
+        response.body = Array(object.bytes[numbers[0]...last])
+        return response
     }
 
     private func list(_ request: StrictRequest, _ state: State) -> StrictAnswer {

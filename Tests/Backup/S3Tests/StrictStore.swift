@@ -97,7 +97,7 @@ final class StrictStore: StoreConnection {
             }
             return state.faults[state.count]
         }
-        var answer: StrictAnswer
+        var response: StrictAnswer
         switch fault {
         case .cutRequest: throw StoreSilence("it closed the connection")
         case .lostAnswer:
@@ -107,18 +107,18 @@ final class StrictStore: StoreConnection {
             self.clock.advance(by: call.limit)
             throw StoreSilence("not within \(call.limit)")
         case .status(let status, let code, let after):
-            answer = StrictAnswer(status, code)
-            if let after { answer.headers["retry-after"] = "\(after)" }
+            response = StrictAnswer(status, code)
+            if let after { response.headers["retry-after"] = "\(after)" }
         case .lie(let status, let code):
             _ = self.answer(request, call.body ?? [])
-            answer = StrictAnswer(status, code)
-        case nil: answer = self.answer(request, call.body ?? [])
+            response = StrictAnswer(status, code)
+        case nil: response = self.answer(request, call.body ?? [])
         }
-        answer.headers["date"] = httpDate(self.now)
-        answer.headers["content-length"] = "\(answer.body.count)"
-        if request.method == "HEAD" { answer.body = [] }
-        guard answer.body.count <= call.mostBytes else { throw StoreSilence("it sends more than was asked for") }
-        return StoreReply(status: answer.status, headers: answer.headers, body: answer.body)
+        response.headers["date"] = httpDate(self.now)
+        response.headers["content-length"] = "\(response.body.count)"
+        if request.method == "HEAD" { response.body = [] }
+        guard response.body.count <= call.mostBytes else { throw StoreSilence("it sends more than was asked for") }
+        return StoreReply(status: response.status, headers: response.headers, body: response.body)
     }
 
     var now: Timestamp { self.clock.now() + self.state.withLock { $0.skew } }

@@ -10,9 +10,9 @@ struct CrowdedTests {
     private static let watch = "GET /watch HTTP/1.1\r\n\r\n"
 
     private func read(_ client: RawClient, until end: String) -> String {
-        var answer = ""
-        while !answer.contains(end), !client.isClosed { answer += String(decoding: client.receive(), as: UTF8.self) }
-        return answer
+        var response = ""
+        while !response.contains(end), !client.isClosed { response += String(decoding: client.receive(), as: UTF8.self) }
+        return response
     }
 
     /// Streams say "begun", and "news" once there is some.
@@ -119,8 +119,8 @@ struct CrowdedTests {
             let reason = "too many connections from 127.0.0.1: all 7 are in use"
             let late = try RawClient(port: port, greets: false)
             late.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
-            let answer = self.read(late, until: "never")
-            #expect(answer.hasPrefix("HTTP/1.1 429") && answer.contains(reason), "\(answer)")
+            let response = self.read(late, until: "never")
+            #expect(response.hasPrefix("HTTP/1.1 429") && response.contains(reason), "\(response)")
             let last = try RawClient(port: port).frames { $0.type == 7 }.last
             #expect(last.map { String(decoding: $0.payload.dropFirst(8), as: UTF8.self).hasPrefix(reason) } == true)
             tell()

@@ -14,9 +14,9 @@ extension RawClient {
     }
 
     fileprivate func read(until end: String) -> String {
-        var answer: [UInt8] = []
-        while !answer.suffix(end.utf8.count).elementsEqual(end.utf8), !self.isClosed { answer += self.receive() }
-        return String(decoding: answer, as: UTF8.self)
+        var response: [UInt8] = []
+        while !response.suffix(end.utf8.count).elementsEqual(end.utf8), !self.isClosed { response += self.receive() }
+        return String(decoding: response, as: UTF8.self)
     }
 
     fileprivate func readBytes(_ count: Int) -> Int {
@@ -100,9 +100,9 @@ struct HTTP1Tests {
         try await LiveServer.run(http1: http1) { _, port in
             let client = try RawClient(port: port, greets: false)
             for _ in 0..<2 {
-                let answer = client.ask("GET / HTTP/1.1\r\n\r\n", until: Self.end)
-                #expect(answer.contains("transfer-encoding: chunked\r\n"))
-                #expect(answer.hasSuffix("\r\n\r\n3\r\none\r\n3\r\ntwo\r\n0\r\n\r\n"))
+                let response = client.ask("GET / HTTP/1.1\r\n\r\n", until: Self.end)
+                #expect(response.contains("transfer-encoding: chunked\r\n"))
+                #expect(response.hasSuffix("\r\n\r\n3\r\none\r\n3\r\ntwo\r\n0\r\n\r\n"))
             }
             let head = client.ask("HEAD / HTTP/1.1\r\n\r\n", until: "none")
             #expect(head.hasPrefix("HTTP/1.0 200 OK\r\n") && head.hasSuffix("connection: close\r\n\r\n"))

@@ -36,14 +36,14 @@ struct LiveTests {
                 }
             }
             for (number, client) in clients.enumerated() {
-                var answers: [UInt32: [WireFrame]] = [:]
+                var responses: [UInt32: [WireFrame]] = [:]
                 var ended = 0
                 while ended < 10, let frame = client.frame() {
-                    answers[frame.stream, default: []].append(frame)
+                    responses[frame.stream, default: []].append(frame)
                     if frame.type == 1, frame.flags & 1 != 0 { ended += 1 }
                 }
                 for call in 0..<10 {
-                    #expect(answers[UInt32(call * 2 + 1)]?.messages == [[UInt8(number), UInt8(call)]])
+                    #expect(responses[UInt32(call * 2 + 1)]?.messages == [[UInt8(number), UInt8(call)]])
                 }
             }
         }

@@ -122,9 +122,9 @@ struct SendTests {
         let first = connection.takeFrames()
         #expect(first.map(\.type) == [7, 6] && first[0].number(0) == 0x7FFF_FFFF && first[0].number(4) == 0)
         #expect(connection.events(WireFrame.headers(3, Client.request(), end: true).bytes).count == 1)
-        var answer = first[1]
-        answer.flags = 1
-        _ = connection.events(answer.bytes)
+        var response = first[1]
+        response.flags = 1
+        _ = connection.events(response.bytes)
         #expect(connection.takeFrames().map { $0.number(0) } == [3])
         #expect(connection.events(WireFrame.headers(5, Client.request(), end: true).bytes) == [])
         #expect(connection.takeFrames() == [.reset(5, HTTP2ErrorCode.refusedStream.rawValue)])

@@ -20,8 +20,8 @@ struct AdoptCommandTests {
         return try await own.look(at: [etcd.members[0].clientURLs[0]])
     }
 
-    private static func wish(_ change: (inout AdoptionWish) -> Void = { _ in }) -> AdoptionWish {
-        var wish = AdoptionWish(name: "orders")
+    private static func wish(_ change: (inout AdoptionRequest) -> Void = { _ in }) -> AdoptionRequest {
+        var wish = AdoptionRequest(name: "orders")
         wish.place = .machines([])
         change(&wish)
         return wish
@@ -146,11 +146,11 @@ struct AdoptCommandTests {
         var etcd = OldEtcd(scheme: scheme)
         etcd.hasUsers = scheme == "https"
         let old = try await Self.look(etcd)
-        let wish = Self.wish { wish in
-            wish.authority = CertificateFiles(certFile: "/ca.crt", keyFile: "/ca.key", caFile: nil)
-            wish.passwordFile = "/password"
+        let request = Self.wish { request in
+            request.authority = CertificateFiles(certFile: "/ca.crt", keyFile: "/ca.key", caFile: nil)
+            request.passwordFile = "/password"
         }
-        let cluster = wish.cluster(for: old, isApproved: true)
+        let cluster = request.cluster(for: old, isApproved: true)
         let reading = Manifest.read(Array(AdoptionView.spec(cluster).utf8), file: "printed")
         #expect(reading.errors.isEmpty, "\(reading.errors)")
         guard case .cluster(let read)? = reading.resources.first?.resource else {
@@ -168,7 +168,7 @@ struct AdoptCommandTests {
         var etcd = OldEtcd()
         etcd.size = 5 << 30
         let old = try await Self.look(etcd)
-        #expect(AdoptionWish.quota(for: old, least: 2 << 30) > 5 << 30)
+        #expect(AdoptionRequest.quota(for: old, least: 2 << 30) > 5 << 30)
         #expect(AdoptionSurvey.quota(in: "etcd_server_quota_backend_bytes NaN") == nil)
     }
 
@@ -195,10 +195,10 @@ struct AdoptCommandTests {
 
     @Test("What endangers data or quorum is in the way")
     func obstacles() async throws {
-        func obstacle(_ text: String, _ wish: AdoptionWish = Self.wish(), _ change: (inout OldEtcd) -> Void) async throws {
+        func obstacle(_ text: String, _ request: AdoptionRequest = Self.wish(), _ change: (inout OldEtcd) -> Void) async throws {
             var etcd = OldEtcd()
             change(&etcd)
-            let found = AdoptionFinding.all(of: try await Self.look(etcd), for: wish).filter(\.isObstacle).map(\.text)
+            let found = AdoptionFinding.all(of: try await Self.look(etcd), for: request).filter(\.isObstacle).map(\.text)
             #expect(found.contains { $0.contains(text) }, "\(text) is not in \(found)")
         }
         try await obstacle("no quorum") { $0.down = [2, 3] }
@@ -219,10 +219,10 @@ struct AdoptCommandTests {
     func clientCertificates() async throws {
         let old = try await Self.look(OldEtcd(scheme: "https"))
         let files = CertificateFiles(certFile: "/ca.crt", keyFile: "/ca.key", caFile: nil)
-        func obstacles(_ change: (inout AdoptionWish) -> Void) -> [Bool] {
-            var wish = Self.wish { $0.authority = files }
-            change(&wish)
-            let found = AdoptionFinding.all(of: old, for: wish)
+        func obstacles(_ change: (inout AdoptionRequest) -> Void) -> [Bool] {
+            var request = Self.wish { $0.authority = files }
+            change(&request)
+            let found = AdoptionFinding.all(of: old, for: request)
             return found.filter { $0.text.contains("need no certificate") }.map(\.isObstacle)
         }
         #expect(obstacles { _ in } == [false])

@@ -43,9 +43,9 @@ struct BackupsCommandTests {
     /// `docs/recovery.md` shows the same.
     @Test("It prints snapshots, times and commands")
     func text() async throws {
-        let answer = Self.report.json()
+        let response = Self.report.json()
         try await FakeController.run { _ in
-            .ok(answer)
+            .ok(response)
         } _: { controller, address in
             let recorder = Recorder()
             #expect(await recorder.run(["backups", "orders"], at: address) == .done)
@@ -56,9 +56,9 @@ struct BackupsCommandTests {
 
     @Test("Programs get all of it")
     func documents() async throws {
-        let answer = Self.report.json()
+        let response = Self.report.json()
         try await FakeController.run { _ in
-            .ok(answer)
+            .ok(response)
         } _: { _, address in
             for format in ["json", "yaml"] {
                 let recorder = Recorder()

@@ -49,8 +49,8 @@ struct BringBackTests {
                     #"quorate restore orders --prefix /o/ --before-delete '/o/it'\''s' --approve --list abc"# + "\n"))
             let request = try #require(controller.requests.first)
             #expect(controller.requests.count == 1 && request.path == Self.path && request.method == .POST)
-            let order = try UndeleteOrder(json: request.body)
-            #expect(order == UndeleteOrder(prefix: "/o/", target: .beforeDelete("/o/it's")))
+            let order = try UndeleteRequest(json: request.body)
+            #expect(order == UndeleteRequest(prefix: "/o/", target: .beforeDelete("/o/it's")))
         }
     }
 
@@ -65,7 +65,7 @@ struct BringBackTests {
             let done = Recorder()
             #expect(await done.run(Self.question + ["--approve", "--list", "abc"], at: address) == .done)
             #expect(done.out.contains("came back: 5 keys\nleft, since somebody wrote them meanwhile:\n  /o/7\n"), "\(done.out)")
-            let order = try UndeleteOrder(json: try #require(controller.requests.first).body)
+            let order = try UndeleteRequest(json: try #require(controller.requests.first).body)
             #expect(order.isApproved && order.list == "abc")
         }
         (result.untried, result.stopped) = (4, "etcdserver: mvcc: database space exceeded")

@@ -117,9 +117,9 @@ struct CommandTests {
     func delete() async throws {
         var cluster = Samples.cluster()
         cluster.metadata.uid = "u1"
-        let answer = cluster.json()
+        let response = cluster.json()
         try await FakeController.run { _ in
-            .ok(answer)
+            .ok(response)
         } _: { controller, address in
             let refused = Recorder()
             #expect(await refused.run(["delete", "ec", "orders"], at: address) == .unsafe)

@@ -32,9 +32,9 @@ struct DashboardTests {
 
     /// Runs `quorate dashboard`, and gives the address that it prints.
     private static func run(
-        _ answer: @escaping FakeController.Answer, _ body: (FakeController, _ url: String) async throws -> Void
+        _ response: @escaping FakeController.Answer, _ body: (FakeController, _ url: String) async throws -> Void
     ) async throws {
-        try await FakeController.run(answer) { controller, address in
+        try await FakeController.run(response) { controller, address in
             let recorder = Recorder()
             let command = Task { await recorder.run(["dashboard"], at: address) }
             defer { command.cancel() }

@@ -44,8 +44,8 @@ final class FakeController: Sendable {
     private let answer: Answer
     private let seen = Mutex<[FakeRequest]>([])
 
-    private init(_ answer: @escaping Answer) {
-        self.answer = answer
+    private init(_ response: @escaping Answer) {
+        self.answer = response
     }
 
     var requests: [FakeRequest] { self.seen.withLock { $0 } }
@@ -57,9 +57,9 @@ final class FakeController: Sendable {
 
     /// Serves while `body` runs.
     static func run(
-        _ answer: @escaping Answer, _ body: (FakeController, ServerAddress) async throws -> Void
+        _ response: @escaping Answer, _ body: (FakeController, ServerAddress) async throws -> Void
     ) async throws {
-        let controller = FakeController(answer)
+        let controller = FakeController(response)
         let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {

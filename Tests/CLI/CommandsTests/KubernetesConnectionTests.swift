@@ -41,11 +41,11 @@ struct KubernetesConnectionTests {
             .init(status: 429, retryAfter: "7", parts: ["he", "llo"])
         } _: { server, port in
             let connection = try self.connection("http://127.0.0.1:\(port)/prefix", user: "{token: secret}")
-            let answer = try await connection.send(
+            let response = try await connection.send(
                 KubernetesRequest(
                     "PATCH", "/api/v1/pods", query: ["b": "x=y,z", "a": "1"], contentType: "application/merge-patch+json",
                     body: [1, 2, 3]))
-            #expect(answer == KubernetesAnswer(status: 429, body: Array("hello".utf8), retryAfter: .seconds(7)))
+            #expect(response == KubernetesResponse(status: 429, body: Array("hello".utf8), retryAfter: .seconds(7)))
             let request = try #require(server.requests.first)
             #expect(request.method == .PATCH && request.uri == "/prefix/api/v1/pods?a=1&b=x%3Dy%2Cz")
             #expect(request.headers["Authorization"] == ["Bearer secret"])
@@ -156,14 +156,14 @@ private final class SmallServer: Sendable {
 
     var requests: [HTTPRequestHead] { self.seen.withLock { $0 } }
 
-    private init(_ answer: @escaping @Sendable (HTTPRequestHead) -> Answer) { self.answer = answer }
+    private init(_ response: @escaping @Sendable (HTTPRequestHead) -> Answer) { self.answer = response }
 
     /// Serves while `body` runs.
     static func run(
-        _ security: ServerSecurity? = nil, _ answer: @escaping @Sendable (HTTPRequestHead) -> Answer,
+        _ security: ServerSecurity? = nil, _ response: @escaping @Sendable (HTTPRequestHead) -> Answer,
         _ body: (SmallServer, Int) async throws -> Void
     ) async throws {
-        let server = SmallServer(answer)
+        let server = SmallServer(response)
         let channel = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {

@@ -40,11 +40,11 @@ struct OperatorPassageTests {
     }
 
     private static func run(
-        user: String, _ arguments: [String], _ answer: @escaping FakeController.Answer = Self.answer
+        user: String, _ arguments: [String], _ response: @escaping FakeController.Answer = Self.answer
     ) async throws -> (status: CommandStatus, out: String, notes: String, requests: [FakeRequest]) {
         let recorder = Recorder()
         var (status, requests) = (CommandStatus.failed, [FakeRequest]())
-        try await FakeController.run(answer) { server, address in
+        try await FakeController.run(response) { server, address in
             let file = try Self.kubeconfig(address.description, user: user)
             defer { file.remove() }
             let place = try ServerOptions.parse(["--kubernetes", "--kubeconfig", file.path])

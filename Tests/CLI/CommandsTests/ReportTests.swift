@@ -126,8 +126,8 @@ struct ReportTests {
 
     @Test("What hangs is given up")
     func patience() async throws {
-        let answer = try await ReportCollector.limited(to: .seconds(60)) { 7 }
-        #expect(answer == 7)
+        let response = try await ReportCollector.limited(to: .seconds(60)) { 7 }
+        #expect(response == 7)
         for limit in [Duration.milliseconds(1), .zero, .seconds(-1)] {
             await #expect(throws: CommandError.self) {
                 try await ReportCollector.limited(to: limit) { try await Task.sleep(for: .seconds(3600)) }

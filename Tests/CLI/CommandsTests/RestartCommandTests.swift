@@ -31,8 +31,8 @@ struct RestartCommandTests {
             return state.withLock { state in
                 if request.method == .PATCH {
                     let text = request.text.split(separator: "\"").dropLast().last.map(String.init)
-                    state.cluster.metadata.annotations[RestartOrder.annotation] = text
-                } else if let text = state.cluster.metadata.annotations[RestartOrder.annotation] {
+                    state.cluster.metadata.annotations[RestartRequest.annotation] = text
+                } else if let text = state.cluster.metadata.annotations[RestartRequest.annotation] {
                     var restart = RestartStatus(order: text)
                     for number in 1...3 where number > state.looks { restart.waiting["orders-\(number)"] = Int32(number) }
                     (state.cluster.status.restart, state.looks) = (restart, state.looks + 1)
@@ -60,7 +60,7 @@ struct RestartCommandTests {
             #expect(orders == [#"{"metadata":{"annotations":{"requests.quorate.dev/restart":"2026-11-22T23:02:56Z"}}}"#])
             // What is planned is this order, on the cluster as it stands then.
             let planned = try EtcdCluster(json: try #require(controller.requests.first { $0.path.hasSuffix("/plan") }).body)
-            #expect(planned.metadata.annotations[RestartOrder.annotation] != nil && planned.metadata.resourceVersion.isEmpty)
+            #expect(planned.metadata.annotations[RestartRequest.annotation] != nil && planned.metadata.resourceVersion.isEmpty)
         }
     }
 
@@ -80,7 +80,7 @@ struct RestartCommandTests {
     @Test("The same order is not given twice while it is under way")
     func twice() async throws {
         var cluster = Samples.cluster()
-        cluster.metadata.annotations[RestartOrder.annotation] = "earlier"
+        cluster.metadata.annotations[RestartRequest.annotation] = "earlier"
         cluster.status.restart = RestartStatus(order: "earlier")
         cluster.status.restart?.waiting = ["orders-3": 3]
         try await FakeController.run(Self.answer(Self.plan, cluster)) { controller, address in

@@ -29,7 +29,7 @@ struct RestoreWishTests {
     ) -> String {
         var cluster = Samples.cluster()
         change(&cluster)
-        let wish = RestoreWish.read(
+        let wish = RestoreIntent.read(
             source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: Samples.now)
         switch wish {
         case .plan(let restore): return "plan \(restore.metadata.name)"

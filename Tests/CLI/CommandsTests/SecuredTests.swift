@@ -46,8 +46,8 @@ struct SecuredTests {
     @Test("A controller whose certificate is for another host is not believed")
     func otherHost() async throws {
         try await Self.serve(self.own.server(hosts: ["ctl.example"])) { port in
-            let answer = try await Self.get("127.0.0.1:\(port)", self.own.client("ann"))
-            #expect(answer.status == .failed && answer.notes.contains("other hosts"), "\(answer.notes)")
+            let response = try await Self.get("127.0.0.1:\(port)", self.own.client("ann"))
+            #expect(response.status == .failed && response.notes.contains("other hosts"), "\(response.notes)")
         }
     }
 
@@ -56,10 +56,10 @@ struct SecuredTests {
         try await FakeController.run { _ in
             .ok("{}")
         } _: { _, address in
-            let answer = try await Self.get(
+            let response = try await Self.get(
                 "https" + address.description.dropFirst("http".count),
                 TLSFiles(certificate: nil, key: nil, authorities: self.own.authorities))
-            #expect(answer.status == .failed && answer.notes.contains("does not speak TLS"), "\(answer.notes)")
+            #expect(response.status == .failed && response.notes.contains("does not speak TLS"), "\(response.notes)")
         }
     }
 

@@ -24,7 +24,7 @@ import Testing
         #expect(report.load.writes.reduce(0, +) == 100 && report.load.writes[0] == 10)
         let step = try #require(report.steps.first)
         #expect(step.withoutWrites == .milliseconds(10))
-        #expect(step.before == SlowestAnswers(write: .milliseconds(1), read: .milliseconds(1)))
+        #expect(step.before == SlowestResponses(write: .milliseconds(1), read: .milliseconds(1)))
         #expect(step.before == step.during && step.during == step.after)
         #expect(step.objectives.map(\.measured) == ["0.01s", "0.1s", "0"])
     }

@@ -142,9 +142,9 @@ struct SampleReport {
             scenario: scenario, summary: summary, start: .seconds(start), end: self.report.duration,
             recovery: .seconds(recovery))
         (step.withoutWrites, step.withoutReads) = (.seconds(outage), .seconds(outage * 0.8))
-        step.before = SlowestAnswers(write: .microseconds(4200), read: .microseconds(1100))
-        step.during = SlowestAnswers(write: .seconds(outage + 0.013), read: .seconds(outage * 0.8 + 0.004))
-        step.after = SlowestAnswers(write: .microseconds(5130), read: .microseconds(1300))
+        step.before = SlowestResponses(write: .microseconds(4200), read: .microseconds(1100))
+        step.during = SlowestResponses(write: .seconds(outage + 0.013), read: .seconds(outage * 0.8 + 0.004))
+        step.after = SlowestResponses(write: .microseconds(5130), read: .microseconds(1300))
         step.lostWrites = lost
         step.missedEvents = lost / 30
         self.outages.append((step.start, step.withoutWrites))

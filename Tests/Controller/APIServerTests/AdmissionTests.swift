@@ -22,12 +22,12 @@ import Testing
     }
 
     @Test func fillsInWhatTheServerKnows() throws {
-        var wish = self.desired()
-        wish.metadata.uid = "mine"
-        wish.metadata.generation = 99
-        wish.metadata.deletionTimestamp = self.now
-        wish.status.phase = .running
-        let cluster = try Admission.apply(existing: nil, desired: wish, now: self.now, uid: "u1")
+        var request = self.desired()
+        request.metadata.uid = "mine"
+        request.metadata.generation = 99
+        request.metadata.deletionTimestamp = self.now
+        request.status.phase = .running
+        let cluster = try Admission.apply(existing: nil, desired: request, now: self.now, uid: "u1")
         #expect(cluster.metadata.uid == "u1")
         #expect(cluster.metadata.generation == 1)
         #expect(cluster.metadata.creationTimestamp == self.now)
@@ -52,14 +52,14 @@ import Testing
         var stored = try self.stored()
         stored.metadata.annotations = ["quorate.dev/base": "/data", "note": "old"]
         stored.status.phase = .running
-        var wish = self.desired()
-        wish.metadata.annotations = ["quorate.dev/base": "/tmp", "quorate.dev/other": "x"]
-        wish.status.phase = .deleting
-        let replaced = try Admission.replace(stored, with: wish)
+        var request = self.desired()
+        request.metadata.annotations = ["quorate.dev/base": "/tmp", "quorate.dev/other": "x"]
+        request.status.phase = .deleting
+        let replaced = try Admission.replace(stored, with: request)
         #expect(replaced.metadata.annotations == ["quorate.dev/base": "/data"])
         #expect(replaced.metadata.finalizers == stored.metadata.finalizers)
         #expect(replaced.status == stored.status)
-        let status = try Admission.replaceStatus(stored, with: wish)
+        let status = try Admission.replaceStatus(stored, with: request)
         #expect(status.status.phase == .deleting && status.metadata == stored.metadata && status.spec == stored.spec)
     }
 
@@ -85,9 +85,9 @@ import Testing
     }
 
     @Test func membersStayInTheirPods() throws {
-        var wish = self.desired()
-        wish.spec.runtime.kubernetes = KubernetesRuntimeSpec()
-        var stored = try Admission.apply(existing: nil, desired: wish, now: self.now, uid: "u1")
+        var request = self.desired()
+        request.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        var stored = try Admission.apply(existing: nil, desired: request, now: self.now, uid: "u1")
         // One that leaves the runtime out means the one that there is.
         #expect(try Admission.apply(existing: stored, desired: self.desired(), now: self.now, uid: "u2") == stored)
         var moved = self.desired()
@@ -96,12 +96,12 @@ import Testing
         stored.status.token = "t"
         let error = #expect(throws: AdmissionError.self) { try Admission.replace(stored, with: moved) }
         #expect(error?.description.contains("spec.runtime.kubernetes: cannot be changed") == true)
-        wish.spec.runtime.kubernetes?.storage.size = 9 << 30
-        let smaller = #expect(throws: AdmissionError.self) { try Admission.replace(stored, with: wish) }
+        request.spec.runtime.kubernetes?.storage.size = 9 << 30
+        let smaller = #expect(throws: AdmissionError.self) { try Admission.replace(stored, with: request) }
         #expect(smaller?.description.contains("claims only grow, and this cluster's have 10Gi") == true)
-        wish.spec.runtime.kubernetes?.storage.size = 11 << 30
-        wish.spec.runtime.kubernetes?.image = "quorate:2"
-        #expect(try Admission.replace(stored, with: wish).spec.runtime == wish.spec.runtime)
+        request.spec.runtime.kubernetes?.storage.size = 11 << 30
+        request.spec.runtime.kubernetes?.image = "quorate:2"
+        #expect(try Admission.replace(stored, with: request).spec.runtime == request.spec.runtime)
     }
 
     @Test func anEngineThatIsLeftOutStays() throws {
@@ -157,9 +157,9 @@ import Testing
         #expect(marked.metadata.deletionTimestamp == self.now)
         guard case .mark(let again) = Admission.delete(marked, now: self.now + .seconds(9)) else { return }
         #expect(again == marked)
-        var wish = self.desired()
-        wish.metadata.finalizers = ["more.dev/work"]
-        #expect(throws: AdmissionError.self) { try Admission.replace(marked, with: wish) }
+        var request = self.desired()
+        request.metadata.finalizers = ["more.dev/work"]
+        #expect(throws: AdmissionError.self) { try Admission.replace(marked, with: request) }
         stored.metadata.finalizers = []
         guard case .remove = Admission.delete(stored, now: self.now) else {
             Issue.record("kept with no finalizer left")

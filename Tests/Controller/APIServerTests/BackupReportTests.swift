@@ -12,8 +12,8 @@ struct BackupReportTests {
             let path = "\(Server.clusters)/orders/backups"
             #expect(try await server.get(path).code == 404)
             _ = try await server.send(.POST, Server.clusters, clusterText("orders"))
-            let answer = try await server.get(path)
-            #expect(answer.code == 200 && answer.json["notes"]?.sequence?.first?.string == "orders", "\(answer.text)")
+            let response = try await server.get(path)
+            #expect(response.code == 200 && response.json["notes"]?.sequence?.first?.string == "orders", "\(response.text)")
             #expect(try await server.send(.POST, path, "{}").code == 405)
             #expect(try await server.get("\(path)?watch=true").code == 400)
             #expect(try await server.get("\(Server.snapshots)/x/backups").code == 404)

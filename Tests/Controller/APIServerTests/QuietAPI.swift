@@ -38,7 +38,7 @@ struct QuietAPI: Sendable {
 
     private func answer(
         _ method: String, _ target: String, _ body: String, _ type: String
-    ) async throws(StatusError) -> Answer {
+    ) async throws(StatusError) -> APIResponse {
         let request = try APIRequest(
             method: method, target: target, contentType: type, userAgent: "tests/1.0", body: Array(body.utf8))
         return await self.api.respond(to: request)
@@ -47,13 +47,13 @@ struct QuietAPI: Sendable {
     @discardableResult func send(
         _ method: String, _ target: String, _ body: String = "", type: String = "application/json"
     ) async throws -> Reply {
-        let answer: Answer
+        let response: APIResponse
         do throws(StatusError) {
-            answer = try await self.answer(method, target, body, type)
+            response = try await self.answer(method, target, body, type)
         } catch {
             return Reply(code: error.code, json: error.document)
         }
-        guard case .json(let code, let document, let warning) = answer else { return Reply(code: 0) }
+        guard case .json(let code, let document, let warning) = response else { return Reply(code: 0) }
         return Reply(code: code, json: document, warning: warning)
     }
 

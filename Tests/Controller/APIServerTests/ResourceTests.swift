@@ -285,10 +285,10 @@ import YAML
             #expect(proposed.json["summary"]?.string == "3 -> 5")
             #expect(try await server.cluster("orders").spec.replicas == 3)
             var ordered = try await server.cluster("orders")
-            ordered.metadata.annotations[RestartOrder.annotation] = "now"
+            ordered.metadata.annotations[RestartRequest.annotation] = "now"
             let planned = try await server.send(.POST, path, String(decoding: ordered.json(), as: UTF8.self))
             #expect(planned.json["summary"]?.string == "3 -> 3, restart now")
-            #expect(try await server.cluster("orders").metadata.annotations[RestartOrder.annotation] == nil)
+            #expect(try await server.cluster("orders").metadata.annotations[RestartRequest.annotation] == nil)
             #expect(try await server.get("\(Server.snapshots)/x/plan").code == 404)
         }
     }

@@ -18,7 +18,7 @@ import YAML
 struct EchoPlanner: PlanProvider {
     func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec?) async throws -> Plan {
         let proposal = proposed.map { "\($0.replicas)" } ?? "none"
-        let order = cluster.metadata.annotations[RestartOrder.annotation].map { ", restart \($0)" } ?? ""
+        let order = cluster.metadata.annotations[RestartRequest.annotation].map { ", restart \($0)" } ?? ""
         return Plan(steps: [], blocked: [], summary: "\(cluster.spec.replicas) -> \(proposal)\(order)")
     }
 

@@ -98,9 +98,9 @@ final class FakeStore: KeyValueClient, WatchClient, LeaseClient, Sendable {
         let result: Result<Answer, EtcdError> = self.state.withLock { state in
             if state.random.chance(state.faults.lostRequest) { return .failure(EtcdError(.unavailable, "lost request")) }
             do throws(EtcdError) {
-                let answer = try body(&state)
+                let response = try body(&state)
                 let isLost = state.random.chance(state.faults.lostReply)
-                return isLost ? .failure(EtcdError(.deadlineExceeded, "lost reply")) : .success(answer)
+                return isLost ? .failure(EtcdError(.deadlineExceeded, "lost reply")) : .success(response)
             } catch { return .failure(error) }
         }
         self.wake()

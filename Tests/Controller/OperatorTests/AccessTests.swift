@@ -229,7 +229,7 @@ struct OneMember: Runtime {
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) { throw Self.refusal }
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? { throw Self.refusal }
+    ) async throws(RuntimeError) -> DataRequest? { throw Self.refusal }
     func fill(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) { throw Self.refusal }

@@ -133,7 +133,7 @@ private struct Machine {
 
     /// Builds the data of a restore, as the controller does before it stops any member.
     func build(from source: String) async throws -> ResolvedTarget {
-        var question = TargetQuestion(asker: "r", target: .latest, snapshots: [], clusterID: "", from: source)
+        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "", from: source)
         question.stagesData = true
         let outcome = try await self.perform(.resolveTarget(question))
         guard case .resolved(.restorable(let resolved)) = outcome else {

@@ -267,13 +267,13 @@ struct DecideTests {
             #expect(play.run { $0.isSettled })
             play.actions = []
             // The order of another cluster, as a copied object has it.
-            play.cluster.metadata.annotations[ReleaseOrder.annotation] = "other"
+            play.cluster.metadata.annotations[ReleaseRequest.annotation] = "other"
             play.step()
             #expect(!play.actions.contains(.forget))
             // A change that has begun is done first.
             play.cluster.spec.replicas = 4
             #expect(play.run { $0.status.operation != nil })
-            play.cluster.metadata.annotations[ReleaseOrder.annotation] = play.cluster.metadata.uid
+            play.cluster.metadata.annotations[ReleaseRequest.annotation] = play.cluster.metadata.uid
             play.step()
             #expect(!play.actions.contains(.forget) && play.status.blocked.contains { $0.action == "Release" })
             #expect(play.run { $0.actions.last == .forget })

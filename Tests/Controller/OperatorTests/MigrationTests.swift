@@ -43,7 +43,7 @@ struct MigrationTests {
         play.cluster.spec.engine.type = .etcd
         play.step(for: .seconds(20))
         #expect(play.actions.isEmpty)
-        play.cluster.metadata.annotations[RestartOrder.annotation] = "\(play.now)"
+        play.cluster.metadata.annotations[RestartRequest.annotation] = "\(play.now)"
         let isBack = play.run { $0.model.nodes.allSatisfy { $0.engine == .etcd } }
         #expect(isBack)
     }

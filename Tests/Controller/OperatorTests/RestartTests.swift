@@ -22,13 +22,13 @@ struct RestartTests {
     }
 
     private static func order(_ text: String?, _ play: inout Play) {
-        play.cluster.metadata.annotations[RestartOrder.annotation] = text
+        play.cluster.metadata.annotations[RestartRequest.annotation] = text
     }
 
     /// Whether the order that stands in the annotation was carried out.
     private static func isDone(_ play: Play) -> Bool {
         guard let restart = play.status.restart,
-            let order = RestartOrder(play.cluster.metadata.annotations[RestartOrder.annotation])
+            let order = RestartRequest(play.cluster.metadata.annotations[RestartRequest.annotation])
         else { return false }
         return play.isSettled && restart.waiting.isEmpty && !order.isNew(after: restart)
     }
@@ -228,18 +228,18 @@ struct RestartTests {
 
     @Test("The text of an order")
     func text() {
-        #expect(RestartOrder(nil) == nil && RestartOrder(" ") == nil)
-        #expect(RestartOrder("now") == RestartOrder(id: "now", members: []))
-        #expect(RestartOrder("now a, b") == RestartOrder(id: "now", members: ["a", "b"]))
-        #expect(RestartOrder(id: "now", members: ["a", "b"]).text == "now a b")
+        #expect(RestartRequest(nil) == nil && RestartRequest(" ") == nil)
+        #expect(RestartRequest("now") == RestartRequest(id: "now", members: []))
+        #expect(RestartRequest("now a, b") == RestartRequest(id: "now", members: ["a", "b"]))
+        #expect(RestartRequest(id: "now", members: ["a", "b"]).text == "now a b")
 
         let now = Timestamp(seconds: 1_800_000_000)
-        let order = RestartOrder(["a"], at: now, after: nil)
+        let order = RestartRequest(["a"], at: now, after: nil)
         #expect(order.text == "2027-01-15T08:00:00Z a" && order.isNew(after: nil))
         let taken = RestartStatus(order: order.text)
-        #expect(!order.isNew(after: taken) && RestartOrder([], at: now - .seconds(9), after: taken).isNew(after: taken))
+        #expect(!order.isNew(after: taken) && RestartRequest([], at: now - .seconds(9), after: taken).isNew(after: taken))
         // The object's text of before the last order was applied again.
-        #expect(!RestartOrder([], at: now - .seconds(9), after: nil).isNew(after: taken))
-        #expect(RestartOrder(id: "now", members: []).isNew(after: taken))
+        #expect(!RestartRequest([], at: now - .seconds(9), after: nil).isNew(after: taken))
+        #expect(RestartRequest(id: "now", members: []).isNew(after: taken))
     }
 }

@@ -425,7 +425,7 @@ struct SentArchiveTests {
         var metadata = ObjectMeta(name: "orders")
         metadata.annotations[baseDirectoryAnnotation] = "/srv"
         let cluster = EtcdCluster(metadata: metadata, spec: EtcdClusterSpec())
-        var question = TargetQuestion(
+        var question = TargetQuery(
             asker: "r", target: .revision(7), snapshots: [], clusterID: "abc", from: "s3://etcd/orders/a.snapshot")
         // A preview says so at once.
         guard case .resolved(.refused) = try await executor.perform(.resolveTarget(question), on: cluster) else {

@@ -177,13 +177,13 @@ struct TroubleDataTests {
 
     private static func compare(
         _ revisions: [Int64] = [7, 8, 8], hasKeys: Bool? = true,
-        _ answer: @escaping @Sendable (_ id: UInt64, _ revision: Int64) -> (hash: UInt32, compacted: Int64)?
+        _ response: @escaping @Sendable (_ id: UInt64, _ revision: Int64) -> (hash: UInt32, compacted: Int64)?
     ) async -> DataComparison {
         let questions = DataWatch.Questions(
             hash: { voter, revision in
-                guard let answer = answer(voter.id, revision) else { return nil }
+                guard let response = response(voter.id, revision) else { return nil }
                 let header = ResponseHeader(memberID: voter.id, revision: voter.revision)
-                return HashKVResponse(header: header, hash: answer.hash, compactRevision: answer.compacted)
+                return HashKVResponse(header: header, hash: response.hash, compactRevision: response.compacted)
             },
             hasKeys: { _, _ in hasKeys })
         return await DataWatch.compare(Self.voters(at: revisions), 1, revisions.min() ?? 0, questions)

@@ -94,7 +94,7 @@ final class RawWatchStream: Sendable {
                         "expected \(what), got \(reading.created) watches and \(reading.events) events; errno \(errno)")
                 }
                 reading.frames += part[..<count]
-                for answer in try reading.takeFrames() { try self.send(answer) }
+                for response in try reading.takeFrames() { try self.send(response) }
                 try reading.takeMessages()
             }
         }
@@ -104,7 +104,7 @@ final class RawWatchStream: Sendable {
 extension RawWatchStream.Reading {
     /// - Returns: What is to be sent for them.
     fileprivate mutating func takeFrames() throws -> [[UInt8]] {
-        var answers: [[UInt8]] = []
+        var responses: [[UInt8]] = []
         var start = 0
         while self.frames.count >= start + 9 {
             let head = self.frames[start..<(start + 9)].map { Int($0) }
@@ -116,14 +116,14 @@ extension RawWatchStream.Reading {
             case (0, _): self.responses[head[8], default: []] += payload
             case (1, 1): self.ended.insert(head[8])
             case (3, _), (7, _): throw TestSupportError("the stream is ended: \(payload)")
-            case (4, 0): answers.append(RawWatchStream.frame(4, flags: 1, []))
-            case (6, 0): answers.append(RawWatchStream.frame(6, flags: 1, payload))
+            case (4, 0): responses.append(RawWatchStream.frame(4, flags: 1, []))
+            case (6, 0): responses.append(RawWatchStream.frame(6, flags: 1, payload))
             default: break
             }
             start = end
         }
         self.frames.removeFirst(start)
-        return answers
+        return responses
     }
 
     fileprivate mutating func takeMessages() throws {

@@ -180,11 +180,11 @@ struct PingTests {
         #expect(try channel.readOutbound(as: ByteBuffer.self) == nil)
         #expect(try channel.readInbound(as: ByteBuffer.self) == ByteBuffer(bytes: Frame(type: 4).bytes))
         channel.pipeline.fireChannelReadComplete()
-        var answer = Frame.ping(1)
-        answer.flags = 1
+        var response = Frame.ping(1)
+        response.flags = 1
         var second = Frame.ping(2)
         second.flags = 1
-        #expect(try channel.readOutbound(as: ByteBuffer.self) == ByteBuffer(bytes: answer.bytes + second.bytes))
+        #expect(try channel.readOutbound(as: ByteBuffer.self) == ByteBuffer(bytes: response.bytes + second.bytes))
         channel.pipeline.fireChannelRead(ByteBuffer(bytes: [0, 0]))
         #expect(try channel.readInbound(as: ByteBuffer.self) == nil)
         _ = try channel.finish()
@@ -195,8 +195,8 @@ struct PingTests {
     func quickCalls(version: EtcdVersion) async throws {
         try await withEtcd(version) { etcd, connection in
             for number in 1...(version == .v35 ? 1_000 : 300) {
-                let answer = try await connection.put(PutRequest(key: Array("k\(number % 100)"), value: [1]))
-                #expect(answer.header.revision == Int64(number + 1))
+                let response = try await connection.put(PutRequest(key: Array("k\(number % 100)"), value: [1]))
+                #expect(response.header.revision == Int64(number + 1))
             }
             #expect(try etcd.connectionsOfThisProcess() == 1)
         }

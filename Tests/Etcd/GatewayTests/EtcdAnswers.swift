@@ -26,7 +26,7 @@ struct EtcdAnswer: Sendable, CustomStringConvertible {
             let bytes = try? file.read(at: 0, count: Int(size))
         else { return [] }
         try? file.close()
-        var answers: [EtcdAnswer] = []
+        var responses: [EtcdAnswer] = []
         var (isAnswer, isNewLine) = (false, false)
         // By bytes: to Swift a line break may be part of a character.
         for line in bytes.split(separator: 0x0A) {
@@ -34,18 +34,18 @@ struct EtcdAnswer: Sendable, CustomStringConvertible {
             switch line.first {
             case UInt8(ascii: ">"):
                 let words = text.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false)
-                answers.append(EtcdAnswer(method: String(words[0]), target: String(words[1])))
+                responses.append(EtcdAnswer(method: String(words[0]), target: String(words[1])))
                 (isAnswer, isNewLine) = (false, false)
             case UInt8(ascii: "<"):
-                answers[answers.count - 1].status = Int(text.prefix(3)) ?? 0
+                responses[responses.count - 1].status = Int(text.prefix(3)) ?? 0
                 isAnswer = true
-            case UInt8(ascii: "|") where isAnswer: answers[answers.count - 1].lines.append(text)
+            case UInt8(ascii: "|") where isAnswer: responses[responses.count - 1].lines.append(text)
             default:
-                answers[answers.count - 1].body += (isNewLine ? "\n" : "") + text
+                responses[responses.count - 1].body += (isNewLine ? "\n" : "") + text
                 isNewLine = true
             }
         }
-        return answers
+        return responses
     }
 }
 

@@ -26,8 +26,8 @@ struct GatewayTests {
             _ = try GatewayRoute.find(method: asked.method, path: asked.path)
             #expect(!asked.isText)
         } catch {
-            let answer = error == .unknownPath ? (404, "Not Found") : (405, "Method Not Allowed")
-            #expect(asked.status == answer.0 && asked.lines == [answer.1])
+            let response = error == .unknownPath ? (404, "Not Found") : (405, "Method Not Allowed")
+            #expect(asked.status == response.0 && asked.lines == [response.1])
         }
     }
 
@@ -64,13 +64,13 @@ struct GatewayTests {
     @Test("Errors have etcd's status and form", arguments: EtcdAnswer.newest)
     func errors(asked: EtcdAnswer) throws {
         guard asked.status >= 400, !asked.isText, let line = asked.lines.first else { return }
-        let answer = try JSONValue(line)
-        if let message = answer["error"]?.text, let code = answer["code"]?.number {
+        let response = try JSONValue(line)
+        if let message = response["error"]?.text, let code = response["code"]?.number {
             let error = GatewayError(code: code, message)
             #expect(self.string(error.body(.first)) == line)
             #expect(error.httpStatus(.first) == asked.status)
         } else {
-            let inner = try #require(answer["error"])
+            let inner = try #require(response["error"])
             let error = GatewayError(code: inner["grpc_code"]?.number ?? 0, inner["message"]?.text ?? "")
             #expect(self.string(error.line(reason: inner["http_status"]?.text ?? "", .first)) == line + "\n")
             #expect(error.httpStatus(.first) == asked.status)
@@ -82,8 +82,8 @@ struct GatewayTests {
         guard asked.method == "POST", asked.status == 200, let route = try? self.route(String(asked.path)) else { return }
         for line in asked.lines {
             let value = try JSONValue(line)
-            let answer = try route.form == .unary ? value : #require(value["result"])
-            let message = try JSONMessage.read(answer, as: route.method.response)
+            let response = try route.form == .unary ? value : #require(value["result"])
+            let message = try JSONMessage.read(response, as: route.method.response)
             let ours = route.form == .unary ? route.json(fromMessage:) : route.line(fromMessage:)
             #expect(self.string(try ours(message.encoded())) == line + (route.form == .unary ? "" : "\n"))
         }

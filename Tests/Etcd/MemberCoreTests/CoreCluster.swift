@@ -49,7 +49,7 @@ final class CoreCluster {
 
     private(set) var machines: [Machine] = []
     private(set) var uptime = Duration.zero
-    private(set) var answers: [Int: MemberCore.Answer] = [:]
+    private(set) var answers: [Int: MemberCore.Response] = [:]
     /// The times to live that renewals were answered with, in seconds.
     private(set) var renewals: [Int64] = []
     /// What watches were told.
@@ -154,7 +154,7 @@ final class CoreCluster {
     }
 
     /// Asks a member, and waits for what it says.
-    func ask(_ number: Int, _ request: ClientRequest, as who: Credentials? = nil) throws -> MemberCore.Answer? {
+    func ask(_ number: Int, _ request: ClientRequest, as who: Credentials? = nil) throws -> MemberCore.Response? {
         let call = self.call(number, request, as: who)
         _ = try self.run { self.answers[call] != nil }
         return self.answers[call]
@@ -196,7 +196,7 @@ final class CoreCluster {
             let effects = try machine.core.turn(events, uptime: self.uptime, now: Timestamp(seconds: 1)) { messages in
                 for message in messages { self.sent.append((self.uptime + Self.heartbeat * self.delay, number, message)) }
             }
-            for (call, answer) in effects.answers { self.answers[call] = answer.decoded }
+            for (call, response) in effects.answers { self.answers[call] = response.decoded }
             if let step = effects.defragmentation {
                 machine.defragmentation = (step, self.uptime + self.defragmentationTime)
             }

@@ -120,10 +120,10 @@ struct DefragmentationTests {
     }
 }
 
-extension MemberCore.Answer? {
+extension MemberCore.Response? {
     fileprivate var isSuccess: Bool { if case .success? = self { true } else { false } }
 }
 
-extension MemberCore.Answer {
+extension MemberCore.Response {
     fileprivate var isSuccess: Bool { if case .success = self { true } else { false } }
 }

@@ -12,8 +12,8 @@ import Testing
 struct ElectionTests {
     private static func put(_ text: String) -> ClientRequest { .put(PutRequest(key: Array(text.utf8), value: [1])) }
 
-    private static func succeeded(_ answer: MemberCore.Answer?) -> Bool {
-        if case .success = answer { true } else { false }
+    private static func succeeded(_ response: MemberCore.Response?) -> Bool {
+        if case .success = response { true } else { false }
     }
 
     private static func rows(of backup: BoltReadTransaction) throws -> [[UInt8]] {

@@ -53,7 +53,7 @@ struct MemberChangeTests {
         try self.expectToServe(cluster)
     }
 
-    private func addLearner(_ name: String, _ cluster: CoreCluster) throws -> MemberCore.Answer {
+    private func addLearner(_ name: String, _ cluster: CoreCluster) throws -> MemberCore.Response {
         let request = MemberAddRequest(peerURLs: ["http://\(name):2380"], isLearner: true)
         return try #require(try cluster.ask(0, .memberAdd(request)))
     }
@@ -84,11 +84,11 @@ struct MemberChangeTests {
         return cluster
     }
 
-    private func remove(_ number: Int, at place: Int, _ cluster: CoreCluster) throws -> MemberCore.Answer {
+    private func remove(_ number: Int, at place: Int, _ cluster: CoreCluster) throws -> MemberCore.Response {
         try #require(try cluster.ask(place, .memberRemove(MemberRemoveRequest(id: cluster.machines[number].id))))
     }
 
-    private func add(isLearner: Bool, at place: Int, _ cluster: CoreCluster) throws -> MemberCore.Answer {
+    private func add(isLearner: Bool, at place: Int, _ cluster: CoreCluster) throws -> MemberCore.Response {
         let request = MemberAddRequest(peerURLs: ["http://new:2380"], isLearner: isLearner)
         return try #require(try cluster.ask(place, .memberAdd(request)))
     }

@@ -76,15 +76,15 @@ struct PeerEndpointTests {
 
     @Test("All other paths")
     func paths() {
-        let expected: [(String, String, PeerAnswer)] = [
+        let expected: [(String, String, PeerRoute)] = [
             ("GET", "/members", .members), ("GET", "/version", .version), ("GET", "/raft/probing", .probing),
             ("POST", "/members/promote/42", .promote(42)), ("POST", "/leases", .leases),
             ("POST", "/leases/internal", .leasesInternal), ("GET", "/downgrade/enabled", .downgradeEnabled),
             ("GET", "/members/hashkv", .hashKV),
         ]
-        for (method, path, answer) in expected {
-            #expect(Self.decide(PeerRequest(method: method, path: path)).answer == answer, "\(path)")
-            guard answer != .probing else { continue }
+        for (method, path, response) in expected {
+            #expect(Self.decide(PeerRequest(method: method, path: path)).answer == response, "\(path)")
+            guard response != .probing else { continue }
             let other = Self.decide(PeerRequest(method: method == "GET" ? "POST" : "GET", path: path))
             #expect(Self.refusal(other)?.lowercased() == "405 method not allowed\n", "\(path)")
         }

@@ -118,10 +118,10 @@ struct OwnCallsTests {
         await #expect(throws: GRPCStatus(.userEmpty)) { try await calls.put("a", as: named) }
 
         for (who, isRoot) in [(nil, false), (root, true)] as [(Credentials?, Bool)] {
-            let answers = Messages<WatchResponse>()
-            let watch = try calls.stream("/etcdserverpb.Watch/Watch", as: who, onMessage: answers.take)
+            let responses = Messages<WatchResponse>()
+            let watch = try calls.stream("/etcdserverpb.Watch/Watch", as: who, onMessage: responses.take)
             watch.send(Self.everything.encoded())
-            let first = try await poll("the watch is answered") { answers.all.first }
+            let first = try await poll("the watch is answered") { responses.all.first }
             #expect(first.canceled != isRoot)
             let snapshot = try calls.stream("/etcdserverpb.Maintenance/Snapshot", as: who) { _ in true }
             snapshot.send([])

@@ -38,15 +38,15 @@ struct EtcdPeerTests {
                 Issue.record("\(request) is not refused")
                 continue
             }
-            let answer = try Loopback.exchange(
+            let response = try Loopback.exchange(
                 request.method, request.path, headers: request.headers, port: etcd.peerPort)
-            #expect(answer.status == refusal.status, "\(request)")
-            #expect(answer.body == refusal.body, "\(request)")
-            for field in refusal.fields { #expect(answer.headers[field.name.lowercased()] == field.value, "\(request)") }
-            #expect(answer.headers["allow"] == refusal.allowed, "\(request)")
-            #expect(answer.headers["x-etcd-cluster-id"] == decision.clusterID.map { PeerHeaders.text($0) }, "\(request)")
-            #expect(answer.headers["x-server-version"] == decision.serverVersion, "\(request)")
-            statuses.insert(answer.status)
+            #expect(response.status == refusal.status, "\(request)")
+            #expect(response.body == refusal.body, "\(request)")
+            for field in refusal.fields { #expect(response.headers[field.name.lowercased()] == field.value, "\(request)") }
+            #expect(response.headers["allow"] == refusal.allowed, "\(request)")
+            #expect(response.headers["x-etcd-cluster-id"] == decision.clusterID.map { PeerHeaders.text($0) }, "\(request)")
+            #expect(response.headers["x-server-version"] == decision.serverVersion, "\(request)")
+            statuses.insert(response.status)
         }
         #expect(statuses == [404, 405, 410, 412])
     }

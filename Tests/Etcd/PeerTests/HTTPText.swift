@@ -18,8 +18,8 @@ struct HTTPText {
     /// Each request of a conversation with its answer, as far as there was one.
     static func exchanges(_ conversation: Recorder.Conversation) throws -> [(request: HTTPText, answer: HTTPText?)] {
         let requests = try Self.all(conversation.requests, isAnswer: false)
-        let answers = try Self.all(conversation.answers, isAnswer: true)
-        return requests.enumerated().map { ($0.element, $0.offset < answers.count ? answers[$0.offset] : nil) }
+        let responses = try Self.all(conversation.answers, isAnswer: true)
+        return requests.enumerated().map { ($0.element, $0.offset < responses.count ? responses[$0.offset] : nil) }
     }
 
     private static func all(_ bytes: [UInt8], isAnswer: Bool) throws -> [HTTPText] {

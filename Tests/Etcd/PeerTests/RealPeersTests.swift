@@ -18,8 +18,8 @@ struct RealPeersTests {
         }
 
         var seen = Seen()
-        for (request, answer) in try conversations.flatMap({ try HTTPText.exchanges($0) }) {
-            try seen.take(request, answer)
+        for (request, response) in try conversations.flatMap({ try HTTPText.exchanges($0) }) {
+            try seen.take(request, response)
         }
         #expect(seen.streams.count >= 8, "each of three members dials both streams of each other one")
         #expect(Set(seen.streams.map(\.path.description)).count >= 6)
@@ -87,27 +87,27 @@ private struct Seen {
         self.snapshots += 1
     }
 
-    private mutating func takeStream(_ request: HTTPText, _ answer: HTTPText) throws {
+    private mutating func takeStream(_ request: HTTPText, _ response: HTTPText) throws {
         #expect(request.method == "GET")
         try self.checkHeaders(request, isStream: true)
-        guard answer.status == 200 else {
+        guard response.status == 200 else {
             // The one asked may not know the one that asks yet.
-            let body = String(decoding: answer.body, as: UTF8.self)
-            #expect(answer.status == 404 && body == "error sender not found\n", "\(answer.startLine) \(body)")
+            let body = String(decoding: response.body, as: UTF8.self)
+            #expect(response.status == 404 && body == "error sender not found\n", "\(response.startLine) \(body)")
             return
         }
-        #expect(answer["x-server-version"] == request["x-server-version"])
-        #expect(answer["x-etcd-cluster-id"] == request["x-etcd-cluster-id"])
+        #expect(response["x-server-version"] == request["x-server-version"])
+        #expect(response["x-etcd-cluster-id"] == request["x-etcd-cluster-id"])
         let dialer = try #require(request["x-server-from"].flatMap { PeerHeaders.id($0) })
         let sender = try #require(request["x-raft-to"].flatMap { PeerHeaders.id($0) })
         let isAppend = request.path.hasPrefix(PeerPath.appendStream)
         #expect(request.path == PeerPath.stream(isAppend ? .append : .message, dialer: dialer))
         if isAppend {
-            try self.takeAppends(answer.body, local: dialer, remote: sender)
+            try self.takeAppends(response.body, local: dialer, remote: sender)
         } else {
-            try self.takeMessages(answer.body)
+            try self.takeMessages(response.body)
         }
-        self.streams.append((request.path, answer.body.count))
+        self.streams.append((request.path, response.body.count))
     }
 
     private mutating func takeMessages(_ bytes: [UInt8]) throws {

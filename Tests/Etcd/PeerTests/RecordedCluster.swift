@@ -63,8 +63,8 @@ final class RecordedCluster {
     /// Puts through a member, by the JSON gateway.
     func put(_ member: Int, _ key: String, _ value: String) throws {
         let body = "{\"key\":\"\(Self.base64(key))\",\"value\":\"\(Self.base64(value))\"}"
-        let answer = try Loopback.exchange("POST", "/v3/kv/put", body: body, port: self.members[member].clientPort)
-        guard answer.status == 200 else { throw TestSupportError("put: \(answer.body)") }
+        let response = try Loopback.exchange("POST", "/v3/kv/put", body: body, port: self.members[member].clientPort)
+        guard response.status == 200 else { throw TestSupportError("put: \(response.body)") }
     }
 
     /// Waits until the third member has all keys that were acknowledged.

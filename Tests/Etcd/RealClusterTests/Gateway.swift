@@ -17,17 +17,17 @@ enum Gateway {
 
     static func call(_ request: EtcdRequest, port: Int) -> Outcome {
         let (path, body) = Self.encoded(request)
-        let answer: LoopbackAnswer
+        let response: LoopbackAnswer
         do {
             let text = String(decoding: body.json(), as: UTF8.self)
-            answer = try Loopback.exchange("POST", "/v3/kv/\(path)", body: text, within: 1, port: port)
+            response = try Loopback.exchange("POST", "/v3/kv/\(path)", body: text, within: 1, port: port)
         } catch is LoopbackRefused {
             return .notSent
         } catch {
             return .unknown
         }
-        guard let node = try? Node.read(json: Array(answer.body.utf8)) else { return .unknown }
-        guard answer.status == 200 else {
+        guard let node = try? Node.read(json: Array(response.body.utf8)) else { return .unknown }
+        guard response.status == 200 else {
             switch node["message"]?.string {
             case "etcdserver: mvcc: required revision has been compacted": return .reply(.compacted)
             case "etcdserver: mvcc: required revision is a future revision": return .reply(.futureRevision)

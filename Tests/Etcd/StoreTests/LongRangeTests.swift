@@ -8,8 +8,8 @@ import Testing
 @Suite("Long ranges")
 struct LongRangeTests {
     /// The answer, read in parts of a size.
-    private static func bytes(of answer: Store.RangeAnswer, _ backend: BoltBackend, part: Int = .max) throws -> [UInt8]? {
-        guard case .long(let range) = answer else { return nil }
+    private static func bytes(of response: Store.RangeAnswer, _ backend: BoltBackend, part: Int = .max) throws -> [UInt8]? {
+        guard case .long(let range) = response else { return nil }
         var reader = try range.reader(of: backend.snapshot())
         var bytes: [UInt8] = []
         while reader.left > 0 { bytes += try reader.take(min(part, reader.left)) }

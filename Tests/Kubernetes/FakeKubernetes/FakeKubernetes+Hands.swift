@@ -61,9 +61,9 @@ extension FakeKubernetes {
     /// Asks to evict a pod, as drains do. Returns whether it may go.
     public func evict(_ namespace: String, _ name: String) async -> Bool {
         let path = KubernetesKind.pod.path(namespace: namespace, name: name, subresource: "eviction")
-        let answer = self.ask("POST", path, .mapping(["metadata": .mapping(["name": .string(name)])]))
+        let response = self.ask("POST", path, .mapping(["metadata": .mapping(["name": .string(name)])]))
         await self.settle()
-        return answer.status < 300
+        return response.status < 300
     }
 
     public func addStorageClass(_ name: String, isLocal: Bool = false, canGrow: Bool = true, isBoundAtOnce: Bool = false) {
@@ -83,14 +83,14 @@ extension FakeKubernetes {
     }
 
     private func made(_ method: String, _ path: String, _ body: Node) -> Node {
-        let answer = self.ask(method, path, body)
-        guard answer.status < 300, let document = try? Node.read(json: answer.body) else {
-            preconditionFailure("\(method) \(path) in a test: \(String(decoding: answer.body, as: UTF8.self))")
+        let response = self.ask(method, path, body)
+        guard response.status < 300, let document = try? Node.read(json: response.body) else {
+            preconditionFailure("\(method) \(path) in a test: \(String(decoding: response.body, as: UTF8.self))")
         }
         return document
     }
 
-    private func ask(_ method: String, _ path: String, _ body: Node? = nil) -> KubernetesAnswer {
+    private func ask(_ method: String, _ path: String, _ body: Node? = nil) -> KubernetesResponse {
         let type = method == "PATCH" ? "application/merge-patch+json" : "application/json"
         return self.withServer { $0.answer(KubernetesRequest(method, path, contentType: type, body: body?.json() ?? [])) }
     }

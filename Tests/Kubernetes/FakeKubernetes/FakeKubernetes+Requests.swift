@@ -42,8 +42,8 @@ extension FakeKubernetes {
     public static func rights(in roles: [Node]) -> Set<String> { Set(roles.flatMap { NeededRight.texts(in: $0) }) }
 
     /// Answers what the server passes on to a service.
-    public func serve(_ namespace: String, _ service: String, _ answer: @escaping ServedRequests) {
-        self.state.withLock { $0.services["\(namespace)/\(service)"] = answer }
+    public func serve(_ namespace: String, _ service: String, _ response: @escaping ServedRequests) {
+        self.state.withLock { $0.services["\(namespace)/\(service)"] = response }
     }
 
     /// All watches end, as they do when a server goes.

@@ -49,19 +49,19 @@ public final class FakeKubernetes: KubernetesConnection {
         self.addStorageClass("standard")
     }
 
-    public func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesAnswer {
+    public func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse {
         let fault = self.note(request)
         if let refusal = fault?.refusal { return refusal.answer }
         if fault == .unreachable { throw RequestFault.silence }
-        let answer: KubernetesAnswer
+        let response: KubernetesResponse
         if let proxied = ProxiedRequest(request) {
-            answer = await self.pass(proxied)
+            response = await self.pass(proxied)
         } else {
-            answer = self.withServer { $0.answer(request) }
+            response = self.withServer { $0.answer(request) }
             await self.settle()
         }
         if fault != nil { throw RequestFault.silence }
-        return answer
+        return response
     }
 
     public func stream(
@@ -122,7 +122,7 @@ public final class FakeKubernetes: KubernetesConnection {
         return fault
     }
 
-    private func pass(_ proxied: ProxiedRequest) async -> KubernetesAnswer {
+    private func pass(_ proxied: ProxiedRequest) async -> KubernetesResponse {
         guard let service = self.state.withLock({ $0.services[proxied.service] }) else {
             return Refusal(503, "ServiceUnavailable", "no endpoints available for service \"\(proxied.service)\"").answer
         }

@@ -1,7 +1,7 @@
 public import KubernetesClient
 
 /// Answers requests that the server passes on to a service. Their paths begin behind `/proxy`.
-public typealias ServedRequests = @Sendable (KubernetesRequest) async -> KubernetesAnswer
+public typealias ServedRequests = @Sendable (KubernetesRequest) async -> KubernetesResponse
 
 /// `/api/v1/namespaces/quorate-system/services/https:quorate:7300/proxy/livez`: a request to a service.
 struct ProxiedRequest {

@@ -15,8 +15,8 @@ struct ClientTests {
         self.client = KubernetesClient(self.server, clock: clock)
     }
 
-    private func client(_ answers: [ScriptedServer.Answer]) -> (KubernetesClient, ScriptedServer) {
-        let server = ScriptedServer(answers)
+    private func client(_ responses: [ScriptedServer.Answer]) -> (KubernetesClient, ScriptedServer) {
+        let server = ScriptedServer(responses)
         return (KubernetesClient(server, clock: TestClock.skippingSleeps()), server)
     }
 
@@ -108,7 +108,7 @@ struct ClientTests {
     @Test("Errors have the server's words, and the cause that tells most")
     func errors() {
         func error(_ code: Int, _ body: String) -> KubernetesError {
-            KubernetesError(KubernetesAnswer(status: code, body: Array(body.utf8)))
+            KubernetesError(KubernetesResponse(status: code, body: Array(body.utf8)))
         }
         let ending = error(
             403, #"{"reason":"Forbidden","message":"no","details":{"causes":[{"reason":"NamespaceTerminating"}]}}"#)

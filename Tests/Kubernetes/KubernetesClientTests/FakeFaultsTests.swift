@@ -67,7 +67,7 @@ struct FakeFaultsTests {
         let path = "/api/v1/namespaces/quorate-system/services/https:quorate:7300/proxy/livez"
         #expect(try await self.server.ask("GET", path).status == 503)
         self.server.serve("quorate-system", "quorate") { request in
-            KubernetesAnswer(status: 200, body: Array("\"\(request.path)\"".utf8))
+            KubernetesResponse(status: 200, body: Array("\"\(request.path)\"".utf8))
         }
         #expect(try await self.server.ask("GET", path).document == "/livez")
     }

@@ -19,9 +19,9 @@ extension FakeKubernetes {
         _ method: String, _ path: String, _ body: String = "", query: [String: String] = [:], type: String? = nil
     ) async throws -> (status: Int, document: Node) {
         let type = type ?? (method == "PATCH" ? "application/merge-patch+json" : "application/json")
-        let answer = try await self.send(
+        let response = try await self.send(
             KubernetesRequest(method, path, query: query, contentType: type, body: Array(body.utf8)))
-        return (answer.status, try Node.read(json: answer.body))
+        return (response.status, try Node.read(json: response.body))
     }
 
     func apply(

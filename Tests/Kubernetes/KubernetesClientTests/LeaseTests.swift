@@ -144,7 +144,7 @@ private final class CutServer: KubernetesConnection {
 
     func cut() { self.isCut.withLock { $0 = true } }
 
-    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesAnswer {
+    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse {
         if self.isCut.withLock({ $0 }) { throw KubernetesError(.unavailable, "no route to host") }
         return try await self.server.send(request)
     }

@@ -5,19 +5,19 @@ import YAML
 
 /// An API server that says what a test wrote down, in order, and is silent afterwards.
 final class ScriptedServer: KubernetesConnection {
-    typealias Answer = Result<KubernetesAnswer, KubernetesError>
+    typealias Answer = Result<KubernetesResponse, KubernetesError>
     /// The lines of a watch, and how it ends.
     typealias Watch = (lines: [String], end: KubernetesError?)
 
     private let state: Mutex<(answers: [Answer], watches: [Watch], requests: [KubernetesRequest])>
 
-    init(_ answers: [Answer], watches: [Watch] = []) {
-        self.state = Mutex((answers, watches, []))
+    init(_ responses: [Answer], watches: [Watch] = []) {
+        self.state = Mutex((responses, watches, []))
     }
 
     var requests: [KubernetesRequest] { self.state.withLock { $0.requests } }
 
-    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesAnswer {
+    func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse {
         let answer = self.state.withLock { state -> Answer? in
             state.requests.append(request)
             return state.answers.isEmpty ? nil : state.answers.removeFirst()
@@ -43,7 +43,7 @@ final class ScriptedServer: KubernetesConnection {
 }
 
 func answer(_ status: Int, _ body: String = "{}", retryAfter: Duration? = nil) -> ScriptedServer.Answer {
-    .success(KubernetesAnswer(status: status, body: Array(body.utf8), retryAfter: retryAfter))
+    .success(KubernetesResponse(status: status, body: Array(body.utf8), retryAfter: retryAfter))
 }
 
 /// An object with a name, such as fits any kind.

@@ -137,8 +137,8 @@ final class ListFollower: Sendable {
         while !Task.isCancelled {
             let endpoints = self.state.withLock { $0.endpoints }
             let connection = self.connector.connect(to: endpoints, timeout: .seconds(1), as: self.credentials)
-            if let answer = try? await connection.memberList(MemberListRequest(linearizable: true)) {
-                self.note(answer.members)
+            if let response = try? await connection.memberList(MemberListRequest(linearizable: true)) {
+                self.note(response.members)
             }
             try? await Task.sleep(for: .milliseconds(AdoptRuns.areAll ? 15 : 60))
         }

@@ -46,9 +46,9 @@ extension Stage {
 
     /// Lets the controller begin.
     func adopt(_ old: HandmadeCluster, _ arguments: [String] = [], at endpoints: [String]? = nil) async throws {
-        let answer = try await self.quorate(adopting: old, at: endpoints, arguments + ["--approve"])
-        guard answer.exitCode == 0 else {
-            throw TestSupportError("quorate adopt --approve ended with \(answer.exitCode): \(answer.text)")
+        let response = try await self.quorate(adopting: old, at: endpoints, arguments + ["--approve"])
+        guard response.exitCode == 0 else {
+            throw TestSupportError("quorate adopt --approve ended with \(response.exitCode): \(response.text)")
         }
     }
 

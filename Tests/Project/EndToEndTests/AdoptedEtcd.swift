@@ -117,8 +117,8 @@ struct HandmadeCluster: Sendable {
         if shape.gigabytes > 0 { try await cluster.fill() }
         if shape.hasUsers { try await cluster.addUsers() }
         if shape.hasMemberDown { voters.last?.kill() }
-        let answer = try await cluster.connect().memberList(MemberListRequest())
-        cluster.id = String(answer.header.clusterID, radix: 16)
+        let response = try await cluster.connect().memberList(MemberListRequest())
+        cluster.id = String(response.header.clusterID, radix: 16)
         return cluster
     }
 

@@ -244,9 +244,9 @@ struct Site: Sendable {
     }
 
     func token() async throws -> String {
-        let answer = try await self.run(on: "c", ["host", "token"])
-        guard answer.exitCode == 0, let token = answer.text.split(whereSeparator: \.isWhitespace).last else {
-            throw TestSupportError(answer.text)
+        let response = try await self.run(on: "c", ["host", "token"])
+        guard response.exitCode == 0, let token = response.text.split(whereSeparator: \.isWhitespace).last else {
+            throw TestSupportError(response.text)
         }
         return String(token)
     }
@@ -264,13 +264,13 @@ struct Site: Sendable {
               backup: {store: {directory: {path: \(self.path)/backups}}}
             """
         try Files.write(text, to: "\(self.path)/orders.yaml")
-        let answer = try await self.run(on: "c", ["apply", "-f", "\(self.path)/orders.yaml"])
-        guard answer.exitCode == 0 else { throw TestSupportError(answer.text) }
+        let response = try await self.run(on: "c", ["apply", "-f", "\(self.path)/orders.yaml"])
+        guard response.exitCode == 0 else { throw TestSupportError(response.text) }
     }
 
     func credentials() async throws -> ClientCredentials {
-        let answer = try await self.run(on: "c", ["certificates", "client", "orders", "--output", "\(self.path)/client"])
-        guard answer.exitCode == 0 else { throw TestSupportError(answer.text) }
+        let response = try await self.run(on: "c", ["certificates", "client", "orders", "--output", "\(self.path)/client"])
+        guard response.exitCode == 0 else { throw TestSupportError(response.text) }
         return ClientCredentials(
             certificate: Files.read("\(self.path)/client/client.crt"), key: Files.read("\(self.path)/client/client.key"),
             authorities: Files.read("\(self.path)/client/ca.crt"))

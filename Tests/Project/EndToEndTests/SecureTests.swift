@@ -106,8 +106,8 @@ private final class RenewingClient: Sendable {
     func use(_ endpoints: [String]) { self.state.withLock { $0.endpoints = endpoints } }
 
     func renew() async throws {
-        let answer = try await self.stage.quorate("certificates", "client", "orders")
-        guard answer.exitCode == 0 else { throw TestSupportError(answer.text) }
+        let response = try await self.stage.quorate("certificates", "client", "orders")
+        guard response.exitCode == 0 else { throw TestSupportError(response.text) }
         let files = "\(self.stage.path)/orders-client"
         let credentials = ClientCredentials(
             certificate: Files.read("\(files)/client.crt"), key: Files.read("\(files)/client.key"),

@@ -99,8 +99,8 @@ struct Stage: Sendable {
 
     /// A cluster as the controller holds it; nil when it does not, or does not answer.
     func cluster(_ name: String = "orders") async throws -> EtcdCluster? {
-        guard let answer = await self.get("\(Self.clusters)/\(name)"), answer.status == 200 else { return nil }
-        return try EtcdCluster(json: Array(answer.text.utf8))
+        guard let response = await self.get("\(Self.clusters)/\(name)"), response.status == 200 else { return nil }
+        return try EtcdCluster(json: Array(response.text.utf8))
     }
 
     /// How often to ask for a state that lasts. Asking costs the controller as much as reconciling does.

@@ -25,8 +25,8 @@ struct ChosenRuntimeTests {
         #expect(try await runtime.strangers(of: cluster) == [kind.rawValue])
         #expect(await runtime.hosts(for: cluster).map(\.name) == [kind.rawValue])
         #expect(try await runtime.retire("orders-1", of: cluster, label: "x") == kind.rawValue)
-        let wish = try await runtime.needsData("orders-1", of: cluster, from: DataOrigin(source: "x", token: "t"))
-        #expect(wish?.directory == kind.rawValue)
+        let request = try await runtime.needsData("orders-1", of: cluster, from: DataOrigin(source: "x", token: "t"))
+        #expect(request?.directory == kind.rawValue)
         #expect(runtime.clientNames(of: "orders-1", of: cluster) == [kind.rawValue])
     }
 
@@ -109,7 +109,7 @@ private struct NamedRuntime: Runtime {
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? { DataWish(place: self.place, directory: self.name) }
+    ) async throws(RuntimeError) -> DataRequest? { DataRequest(place: self.place, directory: self.name) }
     func fill(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) {}

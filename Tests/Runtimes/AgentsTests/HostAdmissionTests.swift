@@ -20,24 +20,24 @@ struct HostAdmissionTests {
 
     /// The entries after a machine asked to join, by name, and what it was told.
     private static func join(
-        _ wish: EtcdHost, among others: [EtcdHost], members: [String] = []
+        _ request: EtcdHost, among others: [EtcdHost], members: [String] = []
     ) async throws -> (hosts: [String: EtcdHost], told: String, places: [String]) {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let objects = ObjectStore(store)
         for host in others { _ = try await objects.create(host) }
         if !members.isEmpty {
-            var record = MemberLocationsRecord(host: wish.metadata.name, cluster: "default.orders")
+            var record = MemberLocationsRecord(host: request.metadata.name, cluster: "default.orders")
             record.members = members.map { name in
                 var place = MemberLocation(
                     name: name, clientURL: "http://10.0.0.1:20000", peerURL: "http://10.0.0.1:20001",
-                    dataDirectory: "\(wish.metadata.name):/clusters/default.orders/\(name)/data")
-                place.host = wish.metadata.name
+                    dataDirectory: "\(request.metadata.name):/clusters/default.orders/\(name)/data")
+                place.host = request.metadata.name
                 return MemberProcess(place: place, pid: 7, startedAt: nil, data: .present)
             }
             _ = try await objects.create(record)
         }
         var told = ""
-        do { told = try await objects.admit(wish) ?? "" } catch { told = "refused: \(error.message)" }
+        do { told = try await objects.admit(request) ?? "" } catch { told = "refused: \(error.message)" }
         let hosts = try await objects.list(EtcdHost.self).items
         let places = try await objects.list(MemberLocationsRecord.self).items.flatMap { record in
             record.members.map { "\(record.host) \($0.place.host ?? "") \($0.place.dataDirectory)" }

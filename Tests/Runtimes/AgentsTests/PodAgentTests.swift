@@ -85,8 +85,8 @@ struct PodAgentTests {
             (["/readyz?verbose": (404, ""), "/health?exclude=NOSPACE": (200, "")], false),
             ([:], false),
         ] as [([String: (UInt, String)], Bool)])
-    func readiness(_ answers: [String: (UInt, String)], _ isReady: Bool) async {
-        let readiness = MemberReadiness { path in answers[path].map { (status: $0.0, text: $0.1) } }
+    func readiness(_ responses: [String: (UInt, String)], _ isReady: Bool) async {
+        let readiness = MemberReadiness { path in responses[path].map { (status: $0.0, text: $0.1) } }
         #expect(await readiness.isReady() == isReady)
     }
 

@@ -219,8 +219,8 @@ extension ProcessRuntime {
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin,
         write: (_ place: MemberLocation, _ path: String) async throws -> RestoredData
     ) async throws {
-        guard let wish = try await self.needsData(member, of: cluster, from: origin) else { return }
-        let report = try await write(wish.place, wish.directory)
-        try await self.fill(member, of: cluster, from: origin, with: wish.directory, report: report)
+        guard let request = try await self.needsData(member, of: cluster, from: origin) else { return }
+        let report = try await write(request.place, request.directory)
+        try await self.fill(member, of: cluster, from: origin, with: request.directory, report: report)
     }
 }

@@ -98,8 +98,8 @@ private struct Served: Equatable {
     private static let bound: Int = {
         let limits = Self.limits
         let requests = limits.requestBudget + limits.maxConcurrentStreams * limits.streamWindow
-        let answers = limits.maxConcurrentStreams * (limits.streamLimit + limits.maxMessageSize)
-        return requests + answers + limits.outputMark + limits.maxControlBacklog + (16 << 10) + 256 * 30
+        let responses = limits.maxConcurrentStreams * (limits.streamLimit + limits.maxMessageSize)
+        return requests + responses + limits.outputMark + limits.maxControlBacklog + (16 << 10) + 256 * 30
     }()
 
     /// - Parameter isBusy: Whether calls are answered while bytes come, and not only when none do any more.
@@ -142,17 +142,17 @@ private final class Handlers: Sendable {
 
     func takeAnswers() -> ReplyBatch {
         self.state.withLock {
-            let answers = $0.answers
+            let responses = $0.answers
             $0.answers = ReplyBatch()
-            return answers
+            return responses
         }
     }
 
-    func note(_ words: String, open: Int = 0, _ answer: (inout ReplyBatch) -> Void = { _ in }) {
+    func note(_ words: String, open: Int = 0, _ response: (inout ReplyBatch) -> Void = { _ in }) {
         self.state.withLock {
             $0.log.append(words)
             $0.open += open
-            answer(&$0.answers)
+            response(&$0.answers)
         }
     }
 

@@ -48,15 +48,15 @@ extension Loopback {
         var part = [UInt8](repeating: 0, count: 65_536)
         while true {
             // Where the answer says how long it is, it is not for the connection to end it.
-            if let (answer, isWhole) = Self.answer(bytes), isWhole || untilFirstLine && answer.body.contains("\n") {
-                return answer
+            if let (response, isWhole) = Self.answer(bytes), isWhole || untilFirstLine && response.body.contains("\n") {
+                return response
             }
             let count = unsafe recv(socket, &part, part.count, 0)
             guard count > 0 else { break }
             bytes += part[..<count]
         }
-        guard let (answer, _) = Self.answer(bytes) else { throw TestSupportError("\(method) \(path): no answer") }
-        return answer
+        guard let (response, _) = Self.answer(bytes) else { throw TestSupportError("\(method) \(path): no answer") }
+        return response
     }
 
     /// What of an answer is there, and whether that is all; nil before the end of its head.

@@ -21,7 +21,7 @@ public struct RestoreRequest: Sendable, Hashable {
     public var sourceReleases: [String] = []
     /// Whether ``sourceReleases`` counts alone. Otherwise the release in the snapshot's manifest is added.
     public var overridesRecordedRelease = false
-    public var bump: RevisionBump.Wish
+    public var bump: RevisionBump.Request
     /// The highest revision that is known from elsewhere than the sources; 0 if none is.
     public var lastSeen: Int64 = 0
     /// Whether revisions up to the bump are marked as compacted, so that no watch resumes from an old one.
@@ -41,7 +41,7 @@ public struct RestoreRequest: Sendable, Hashable {
 
     public init(
         from sources: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
-        bump: RevisionBump.Wish = .fromEvidence, marksCompacted: Bool? = nil, timeMarks: [TimeMark] = []
+        bump: RevisionBump.Request = .fromEvidence, marksCompacted: Bool? = nil, timeMarks: [TimeMark] = []
     ) {
         self.sources = sources
         self.dataDirectory = dataDirectory

@@ -316,8 +316,8 @@ struct RestoreWork {
         self.report.notes += try rebirth.run(self.writer.database, disk: self.disk)
     }
 
-    private static func reason(_ wish: RevisionBump.Wish, _ evidence: RevisionBump.Evidence) -> String {
-        guard case .fromEvidence = wish else { return "as was asked for" }
+    private static func reason(_ request: RevisionBump.Request, _ evidence: RevisionBump.Evidence) -> String {
+        guard case .fromEvidence = request else { return "as was asked for" }
         let margin = evidence.hasMajority ? RevisionBump.marginWithMajority : RevisionBump.marginWithoutMajority
         let why =
             evidence.hasMajority

@@ -1,6 +1,6 @@
 /// How many revisions a restore skips, so that no client sees a revision again that stood for something else.
 public enum RevisionBump {
-    public enum Wish: Sendable, Hashable {
+    public enum Request: Sendable, Hashable {
         case fromEvidence
         /// 0 for none.
         case by(Int64)
@@ -32,9 +32,9 @@ public enum RevisionBump {
     public static let marginWithMajority: Int64 = 1_000
 
     /// How many revisions to add to the restored one: past the highest that is known or implied, and a margin.
-    public static func amount(_ wish: Wish, _ evidence: Evidence) -> Int64 {
-        guard case .fromEvidence = wish else {
-            if case .by(let amount) = wish { return max(0, amount) }
+    public static func amount(_ request: Request, _ evidence: Evidence) -> Int64 {
+        guard case .fromEvidence = request else {
+            if case .by(let amount) = request { return max(0, amount) }
             return 0
         }
         let margin = evidence.hasMajority ? self.marginWithMajority : self.marginWithoutMajority

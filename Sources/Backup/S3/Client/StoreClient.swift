@@ -65,21 +65,21 @@ final class StoreClient: Sendable {
             switch try self.send(request, hashes) {
             case .failure(let problem):
                 (error, isDoubtful, asked) = (self.error(request, problem), true, nil)
-            case .success(let answer):
-                if answer.code.isEmpty { return answer }
+            case .success(let response):
+                if response.code.isEmpty { return response }
                 // The first try may have been the one that another now stands in the way of.
                 if attempts.isDoubtful, let found = try find(request.tries) { return found }
-                if codes.contains(answer.code) { return answer }
-                switch Reaction(to: answer) {
+                if codes.contains(response.code) { return response }
+                switch Reaction(to: response) {
                 case .correct(let correction):
-                    guard attempts.mayCorrect(correction), try self.correct(correction, answer) else {
-                        throw self.error(request, answer, .denied)
+                    guard attempts.mayCorrect(correction), try self.correct(correction, response) else {
+                        throw self.error(request, response, .denied)
                     }
                     continue
-                case .report(let code): throw self.error(request, answer, code)
+                case .report(let code): throw self.error(request, response, code)
                 case .again(let doubtful):
-                    (error, isDoubtful) = (self.error(request, answer, .unavailable), doubtful)
-                    asked = answer.headers["retry-after"]
+                    (error, isDoubtful) = (self.error(request, response, .unavailable), doubtful)
+                    asked = response.headers["retry-after"]
                 }
             }
             let wait = self.state.withLock { attempts.wait(isDoubtful: isDoubtful, asked: asked, random: &$0.random) }
@@ -90,18 +90,18 @@ final class StoreClient: Sendable {
     }
 
     /// False where there is nothing new to try.
-    private func correct(_ correction: Reaction.Correction, _ answer: StoreAnswer) throws(BackupError) -> Bool {
+    private func correct(_ correction: Reaction.Correction, _ response: StoreAnswer) throws(BackupError) -> Bool {
         switch correction {
         case .credentials:
             self.identity.forget()
             return true
         case .clock:
-            guard let date = answer.date else { return false }
+            guard let date = response.date else { return false }
             let offset = date - self.clock.now()
             self.state.withLock { $0.offset = offset }
             return true
         case .region:
-            guard let region = answer.region else { return false }
+            guard let region = response.region else { return false }
             let known = self.state.withLock { ($0.region, $0.address) }
             guard known.0 != region else { return false }
             let address =
@@ -156,23 +156,23 @@ extension StoreClient {
     }
 
     /// Names the action, the file, and what to do.
-    func error(_ request: StoreRequest, _ answer: StoreAnswer, _ code: BackupError.Code) -> BackupError {
-        let answered = answer.code == "Status\(answer.status)" ? "\(answer.status)" : "\(answer.status) \(answer.code)"
-        let remedy = self.remedy(request, answer)
+    func error(_ request: StoreRequest, _ response: StoreAnswer, _ code: BackupError.Code) -> BackupError {
+        let answered = response.code == "Status\(response.status)" ? "\(response.status)" : "\(response.status) \(response.code)"
+        let remedy = self.remedy(request, response)
         return BackupError(
             code, "\(self.uri(request.key)): \(request.action): \(answered): \(remedy)",
-            isLasting: answer.code == "NoSuchBucket")
+            isLasting: response.code == "NoSuchBucket")
     }
 
     func uri(_ key: String) -> String {
         key.isEmpty ? "s3://\(self.place.bucket)" : "s3://\(self.place.bucket)/\(key)"
     }
 
-    private func remedy(_ request: StoreRequest, _ answer: StoreAnswer) -> String {
+    private func remedy(_ request: StoreRequest, _ response: StoreAnswer) -> String {
         let (bucket, key) = (self.place.bucket, self.identity.name)
         let host = self.state.withLock { $0.address.host }
-        let words = answer.message.isEmpty ? "" : " (\(answer.message))"
-        switch answer.code {
+        let words = response.message.isEmpty ? "" : " (\(response.message))"
+        switch response.code {
         case "AccessDenied":
             let list = request.right == "s3:ListBucket" ? "" : ", and s3:ListBucket on s3://\(bucket)"
             return "the key \(key) needs \(request.right) on \(self.uri(request.key))\(list)\(words)"
@@ -185,7 +185,7 @@ extension StoreClient {
         case "NoSuchUpload": return "the store has dropped what was sent; begin anew"
         case "NoSuchBucket": return "there is no bucket \(bucket) at \(host); make it, or correct its name"
         case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed":
-            let region = answer.region.map { "; it is in \($0)" } ?? ""
+            let region = response.region.map { "; it is in \($0)" } ?? ""
             return "the bucket cannot be reached at \(host)\(region); correct endpoint and region"
         case "SlowDown", "ServiceUnavailable", "TooManyRequests":
             return "the store at \(host) is overloaded\(words)"
@@ -198,7 +198,7 @@ extension StoreClient {
         case "InvalidObjectState":
             return "a rule of the bucket has frozen this file; thaw it, and exempt backups from that rule"
         case StoreAnswer.broken: return "the server at \(host) is not an S3 store, or broke off"
-        default: return answer.message.isEmpty ? "the store at \(host) gives no reason" : answer.message
+        default: return response.message.isEmpty ? "the store at \(host) gives no reason" : response.message
         }
     }
 }

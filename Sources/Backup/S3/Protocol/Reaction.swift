@@ -16,8 +16,8 @@ enum Reaction: Sendable, Hashable {
         case region
     }
 
-    init(to answer: StoreAnswer) {
-        switch answer.code {
+    init(to response: StoreAnswer) {
+        switch response.code {
         case "SignatureDoesNotMatch", "InvalidAccessKeyId", "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
             self = .correct(.credentials)
         case "RequestTimeTooSkewed":
@@ -39,7 +39,7 @@ enum Reaction: Sendable, Hashable {
         case "InvalidObjectState": self = .report(.refused)
         case StoreAnswer.broken, "InternalError", "SlowDown", "ServiceUnavailable": self = .again(isDoubtful: true)
         default:
-            switch answer.status {
+            switch response.status {
             case 507: self = .report(.full)
             case 408, 425, 429: self = .again(isDoubtful: false)
             case 500...: self = .again(isDoubtful: true)

@@ -102,8 +102,8 @@ actor ArchiveSender {
     private nonisolated func isAnswered(_ clock: any WallClock) async -> Bool {
         let isAnswered = Mutex(false)
         await within(Self.patience, clock) {
-            let answer = await self.look()
-            isAnswered.withLock { $0 = answer }
+            let response = await self.look()
+            isAnswered.withLock { $0 = response }
         }
         return isAnswered.withLock { $0 }
     }

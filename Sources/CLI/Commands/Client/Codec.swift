@@ -52,8 +52,8 @@ enum Codec {
     }
 
     /// What a Kubernetes `Status` says; nil when it is none.
-    static func status(_ answer: [UInt8]) -> (reason: String, message: String)? {
-        guard let node = try? self.node(answer), node["kind"]?.string == "Status", let message = node["message"]?.string else {
+    static func status(_ response: [UInt8]) -> (reason: String, message: String)? {
+        guard let node = try? self.node(response), node["kind"]?.string == "Status", let message = node["message"]?.string else {
             return nil
         }
         return (node["reason"]?.string ?? "", message)

@@ -132,12 +132,12 @@ struct Adopt: ControllerCommand {
             throw CommandError(.failed, "found no unmanaged etcd on this machine: name its members with --endpoints")
         }
         let old = try await survey.look(at: urls)
-        var wish = try self.wish(in: context)
-        wish.place = wish.place ?? AdoptionWish.place(beside: old)
-        let cluster = wish.cluster(for: old, isApproved: true)
+        var request = try self.wish(in: context)
+        request.place = request.place ?? AdoptionRequest.place(beside: old)
+        let cluster = request.cluster(for: old, isApproved: true)
         if self.output == .yaml { return context.write(AdoptionView.spec(cluster)) }
         let present = try await self.present(old, in: context)
-        let findings = AdoptionFinding.all(of: old, for: wish)
+        let findings = AdoptionFinding.all(of: old, for: request)
         let obstacles = findings.filter(\.isObstacle)
         guard self.approve else {
             context.print(AdoptionView.report(old, findings, style: context.terminal.style))
@@ -158,8 +158,8 @@ struct Adopt: ControllerCommand {
         context.note(Self.outlook(self.name))
     }
 
-    private func wish(in context: Context) throws(CommandError) -> AdoptionWish {
-        var wish = AdoptionWish(name: self.name, namespace: context.client.namespace ?? "default")
+    private func wish(in context: Context) throws(CommandError) -> AdoptionRequest {
+        var wish = AdoptionRequest(name: self.name, namespace: context.client.namespace ?? "default")
         wish.place = self.place.place
         wish.engine = self.place.engine
         wish.isInPlace = self.inPlace

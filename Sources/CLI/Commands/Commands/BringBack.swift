@@ -48,8 +48,8 @@ struct BringBack {
     let isApproved: Bool
     let server: ServerOptions
 
-    private var order: UndeleteOrder {
-        var order = UndeleteOrder(
+    private var order: UndeleteRequest {
+        var order = UndeleteRequest(
             prefix: self.options.prefix ?? "", target: self.moment.target, from: self.from.map(RestoreSource.uri))
         order.takesEndedLeases = self.options.endedLeases
         order.deletedUntil = self.options.deletedUntil
@@ -124,7 +124,7 @@ struct BringBack {
 
 extension ControllerClient {
     /// Has missing keys found, and written where that is approved.
-    func undelete(_ order: UndeleteOrder, in cluster: String, receive: (UndeleteNews) throws -> Void) async throws {
+    func undelete(_ order: UndeleteRequest, in cluster: String, receive: (UndeleteNews) throws -> Void) async throws {
         let path = self.path(EtcdCluster.plural, cluster, "undelete")
         try await self.follow(.POST, path, body: order.json()) { line in
             try receive(Codec.news(line))

@@ -98,8 +98,8 @@ struct Delete: ControllerCommand {
             guard let ask = context.ask else {
                 throw CommandError(.unsafe, "\(meaning)\n  There is no terminal to ask on: --yes deletes without asking.")
             }
-            let answer = ask("\(meaning)\nType the name to go on: ")
-            guard answer == name else {
+            let response = ask("\(meaning)\nType the name to go on: ")
+            guard response == name else {
                 throw CommandError(.unsafe, "nothing was deleted: that was not \"\(name)\"")
             }
         }

@@ -114,12 +114,12 @@ struct DrillCommand: AsyncParsableCommand {
 }
 
 extension DrillCommand {
-    private func order() async throws -> DrillOrder {
-        guard let scheduled else { return try DrillOrder.read(words: self.words, files: self.files) }
+    private func order() async throws -> DrillRequest {
+        guard let scheduled else { return try DrillRequest.read(words: self.words, files: self.files) }
         let drill = try await ControllerClient.with(self.server.address()) { client in
             try await client.get(EtcdDrill.self, scheduled)
         }
-        return DrillOrder(spec: drill.spec)
+        return DrillRequest(spec: drill.spec)
     }
 
     /// Writes the page.

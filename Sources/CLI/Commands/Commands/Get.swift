@@ -38,7 +38,7 @@ struct Get: ControllerCommand {
             case "name": return .name
             case _ where word.hasPrefix("jsonpath="): return .path(try ValuePath(String(word.dropFirst(9))))
             default:
-                let near = Orders.nearest(word, in: Self.words).map { "did you mean \($0)?" }
+                let near = OneTimeRequests.nearest(word, in: Self.words).map { "did you mean \($0)?" }
                 throw ValidationError(near ?? "there are name, wide, yaml, json and jsonpath={.status.phase}")
             }
         }

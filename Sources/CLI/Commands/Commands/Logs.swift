@@ -79,7 +79,7 @@ struct Logs: ControllerCommand {
         }
         let names = clusters.map(\.metadata.name)
         if names.contains(self.name) { return (self.name, nil) }
-        let near = Orders.nearest(self.name, in: names + clusters.flatMap { $0.status.members.map(\.name) })
+        let near = OneTimeRequests.nearest(self.name, in: names + clusters.flatMap { $0.status.members.map(\.name) })
         let remedy = near.map { "did you mean \($0)?" } ?? "quorate get ec lists the clusters"
         throw CommandError(.failed, "there is no member or cluster \(quoted(self.name)); \(remedy)")
     }

@@ -49,7 +49,7 @@ struct Rehearse: AsyncParsableCommand {
 
     func run() async throws {
         let command = self
-        try await Withdrawal.onSignal {
+        try await RequestCancellation.onSignal {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let rehearsal = Rehearsal(

@@ -113,7 +113,7 @@ struct Release: ControllerCommand {
 
     /// Orders it, and waits until the object is gone. A controller that does not know the order does nothing.
     private func release(_ cluster: EtcdCluster, in context: Context) async throws {
-        let annotation = ReleaseOrder.annotation
+        let annotation = ReleaseRequest.annotation
         let order = #"{"metadata":{"annotations":{"\#(annotation)":"\#(cluster.metadata.uid)"}}}"#
         _ = try await context.client.patch(EtcdCluster.self, self.name, order)
         let deadline = context.clock.uptime() + Self.patience

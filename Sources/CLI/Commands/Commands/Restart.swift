@@ -49,12 +49,12 @@ struct Restart: ControllerCommand {
             return try await self.follow(order, of: cluster, in: context)
         }
         try self.refuse(cluster)
-        let order = RestartOrder(self.member, at: context.now, after: cluster.status.restart)
+        let order = RestartRequest(self.member, at: context.now, after: cluster.status.restart)
         let steps = try await self.steps(for: order, cluster, in: context)
         context.print(RestartView.lines(steps, of: cluster, style: context.terminal.style))
         try self.ask(in: context)
         _ = try await context.client.patch(
-            EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartOrder.annotation)":"\#(order.text)"}}}"#)
+            EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartRequest.annotation)":"\#(order.text)"}}}"#)
         guard self.wait else {
             return context.print("\(cluster.reference): ordered; follow it with:  quorate describe \(name)")
         }
@@ -62,8 +62,8 @@ struct Restart: ControllerCommand {
     }
 
     /// The same order, when it was given before and is not done yet.
-    private func orderUnderWay(in cluster: EtcdCluster) -> RestartOrder? {
-        guard let restart = cluster.status.restart, !restart.waiting.isEmpty, let order = RestartOrder(restart.order) else {
+    private func orderUnderWay(in cluster: EtcdCluster) -> RestartRequest? {
+        guard let restart = cluster.status.restart, !restart.waiting.isEmpty, let order = RestartRequest(restart.order) else {
             return nil
         }
         return Set(order.members) == Set(self.member) ? order : nil
@@ -74,7 +74,7 @@ struct Restart: ControllerCommand {
         let name = cluster.metadata.name
         let members = cluster.status.members.map(\.name)
         for member in self.member where !members.contains(member) {
-            let near = Orders.nearest(member, in: members).map { "; did you mean \($0)?" }
+            let near = OneTimeRequests.nearest(member, in: members).map { "; did you mean \($0)?" }
             throw CommandError(
                 .usage, "\(name) has no member \"\(member)\"" + (near ?? "; it has \(members.joined(separator: ", "))"))
         }
@@ -90,11 +90,11 @@ struct Restart: ControllerCommand {
     }
 
     /// What the controller would do for an order, up to the last restart.
-    private func steps(for order: RestartOrder, _ cluster: EtcdCluster, in context: Context) async throws -> [PlanStep] {
+    private func steps(for order: RestartRequest, _ cluster: EtcdCluster, in context: Context) async throws -> [PlanStep] {
         var ordered = EtcdCluster(metadata: cluster.metadata, spec: cluster.spec)
         // The controller may have written to it since.
         ordered.metadata.resourceVersion = ""
-        ordered.metadata.annotations[RestartOrder.annotation] = order.text
+        ordered.metadata.annotations[RestartRequest.annotation] = order.text
         let plan = try await context.client.plan(ordered)
         if let last = plan.steps.lastIndex(where: { RestartView.restarted(in: $0) != nil }) {
             return Array(plan.steps[...last])
@@ -120,11 +120,11 @@ struct Restart: ControllerCommand {
     }
 
     /// Shows who is still to be restarted, until all have been and are healthy.
-    private func follow(_ order: RestartOrder, of cluster: EtcdCluster, in context: Context) async throws {
+    private func follow(_ order: RestartRequest, of cluster: EtcdCluster, in context: Context) async throws {
         var progress = Progress(context: context, title: cluster.reference)
         while true {
             let seen = try await context.client.get(EtcdCluster.self, cluster.metadata.name)
-            guard seen.metadata.uid == cluster.metadata.uid, seen.metadata.annotations[RestartOrder.annotation] != nil else {
+            guard seen.metadata.uid == cluster.metadata.uid, seen.metadata.annotations[RestartRequest.annotation] != nil else {
                 throw CommandError(
                     .failed, "\(cluster.reference): the order was withdrawn; members that were not restarted keep running")
             }

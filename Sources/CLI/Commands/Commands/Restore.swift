@@ -100,7 +100,7 @@ struct Restore: ControllerCommand {
 
     mutating func run() async throws {
         let command = self
-        guard self.files.isGiven else { return try await Withdrawal.onSignal { try await command.runWithController() } }
+        guard self.files.isGiven else { return try await RequestCancellation.onSignal { try await command.runWithController() } }
         try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
     }
 
@@ -126,9 +126,9 @@ struct Restore: ControllerCommand {
         guard self.approve else { return try await self.show(self.order(self.source, ago, in: context), in: context) }
         let restores = try await context.client.list(EtcdRestore.self).items
         let snapshots = try await context.client.list(EtcdSnapshot.self).items
-        let wish = RestoreWish.read(
+        let request = RestoreIntent.read(
             self.source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: context.now)
-        switch wish {
+        switch request {
         case .plan(let plan):
             let target = plan.ago == nil ? "" : ", as it was shown: \(plan.spec.source.target)"
             context.note("This approves the plan \(plan.metadata.name)\(target).\n")
@@ -179,7 +179,7 @@ struct Restore: ControllerCommand {
         restore.spec.source = source
         restore.spec.approved = isApproved
         let (order, cluster) = (restore, self.cluster)
-        return try await Withdrawal.unbroken {
+        return try await RequestCancellation.unbroken {
             try await context.client.create(order, for: cluster, at: context.now)
         }
     }
@@ -187,7 +187,7 @@ struct Restore: ControllerCommand {
     /// Shows each phase of an approved restore, and its report at the end.
     /// - Parameter isOwn: Whether this command gave the order, and takes it back on Ctrl-C.
     private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
-        let end = try await Withdrawal.guarding(restore, isOwn: isOwn, in: context) { () async throws -> EtcdRestore in
+        let end = try await RequestCancellation.guarding(restore, isOwn: isOwn, in: context) { () async throws -> EtcdRestore in
             var progress = Progress(context: context, title: restore.reference)
             while true {
                 let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
@@ -196,7 +196,7 @@ struct Restore: ControllerCommand {
                 try await context.clock.sleep(for: Progress.interval)
             }
         }
-        if end.status.reason == Orders.Refusal.outdated.rawValue {
+        if end.status.reason == OneTimeRequests.Refusal.outdated.rawValue {
             return try await self.showAnew(end, because: end.status.message, in: context)
         }
         context.print(RestoreView.report(end, now: context.now))
@@ -225,7 +225,7 @@ struct Restore: ControllerCommand {
         if let end = plan.end, end <= context.now {
             return try await self.showAnew(plan, because: "It expired at \(end).", in: context)
         }
-        let approved = try await Withdrawal.unbroken {
+        let approved = try await RequestCancellation.unbroken {
             try await context.client.patch(EtcdRestore.self, name, #"{"spec":{"approved":true}}"#)
         }
         try await self.follow(approved, isOwn: true, in: context)

@@ -52,7 +52,7 @@ struct RestoreCancellation {
         while true {
             var seen = try await context.client.get(EtcdRestore.self, name)
             if seen.isOver {
-                guard seen.status.reason == Orders.Refusal.withdrawn.rawValue else { throw self.isLate(seen) }
+                guard seen.status.reason == OneTimeRequests.Refusal.withdrawn.rawValue else { throw self.isLate(seen) }
                 return context.note("\(seen.reference): \(seen.status.message)\n")
             }
             if seen.awaitsBeginning {

@@ -26,7 +26,7 @@ struct Snapshot: ControllerCommand {
     mutating func run() async throws {
         let command = self
         guard self.wait else { return try await command.runWithController() }
-        try await Withdrawal.onSignal { try await command.runWithController() }
+        try await RequestCancellation.onSignal { try await command.runWithController() }
     }
 
     func run(in context: Context) async throws {
@@ -34,14 +34,14 @@ struct Snapshot: ControllerCommand {
         _ = try await context.client.get(EtcdCluster.self, self.name)
         let object = EtcdSnapshot(metadata: ObjectMeta(name: ""), spec: EtcdSnapshotSpec(clusterRef: self.name))
         let cluster = self.name
-        let created = try await Withdrawal.unbroken {
+        let created = try await RequestCancellation.unbroken {
             try await context.client.create(object, for: cluster, at: context.now)
         }
         guard self.wait else {
             context.print("\(created.reference) created; follow it with:  quorate get es \(created.metadata.name) --watch")
             return
         }
-        let artifact = try await Withdrawal.guarding(created, in: context) { try await self.awaitEnd(of: created, in: context) }
+        let artifact = try await RequestCancellation.guarding(created, in: context) { try await self.awaitEnd(of: created, in: context) }
         context.print(DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) })
     }
 

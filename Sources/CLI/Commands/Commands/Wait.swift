@@ -97,7 +97,7 @@ struct Wait: ControllerCommand {
         let conditions = document["status"]?["conditions"]?.sequence ?? []
         let types = conditions.compactMap { $0["type"]?.string }
         guard let condition = conditions.first(where: { $0["type"]?.string?.lowercased() == type.lowercased() }) else {
-            let near = Orders.nearest(type, in: types).map { "; did you mean \($0)?" }
+            let near = OneTimeRequests.nearest(type, in: types).map { "; did you mean \($0)?" }
             return "it has no condition \(type)" + (near ?? (types.isEmpty ? "" : "; it has \(types.joined(separator: ", "))"))
         }
         let present = condition["status"]?.string ?? "Unknown"

@@ -61,8 +61,8 @@ struct DashboardSite: Sendable {
 
     private func list(_ path: String) async -> HTTP1Response {
         do {
-            let answer = try await self.client.send(.GET, self.placed(path))
-            let body = path == Self.clusters ? try RankedClusters.list(answer) : answer
+            let response = try await self.client.send(.GET, self.placed(path))
+            let body = path == Self.clusters ? try RankedClusters.list(response) : response
             return HTTP1Response(.ok, headers: Self.headers(Self.json), body: body)
         } catch {
             return Self.text(.badGateway, Self.reason(error))

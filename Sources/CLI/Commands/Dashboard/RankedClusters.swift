@@ -7,9 +7,9 @@ internal import YAML
 /// nothing by itself.
 enum RankedClusters {
     /// The answer to a list of clusters.
-    static func list(_ answer: [UInt8]) throws(CommandError) -> [UInt8] {
-        let list = try Codec.node(answer)
-        guard var document = list.mapping, let items = document["items"]?.sequence else { return answer }
+    static func list(_ response: [UInt8]) throws(CommandError) -> [UInt8] {
+        let list = try Codec.node(response)
+        guard var document = list.mapping, let items = document["items"]?.sequence else { return response }
         document["items"] = .sequence(items.map(self.ranked))
         return Node.mapping(document).json()
     }

@@ -21,7 +21,7 @@ enum DrillCopy {
 
     /// - Parameter note: Receives progress, line by line.
     static func hold(
-        _ order: DrillOrder, server: ServerOptions, disk: RealDisk, note: @escaping @Sendable (String) -> Void
+        _ order: DrillRequest, server: ServerOptions, disk: RealDisk, note: @escaping @Sendable (String) -> Void
     ) async throws -> DrillReport {
         let (cluster, source) = try await self.original(order, server, disk)
         let directory = try DrillDirectory.make(on: disk)
@@ -58,7 +58,7 @@ enum DrillCopy {
     }
 
     private static func drill(
-        _ order: DrillOrder, _ directory: DrillDirectory, _ source: String, _ disk: RealDisk,
+        _ order: DrillRequest, _ directory: DrillDirectory, _ source: String, _ disk: RealDisk,
         _ note: @escaping @Sendable (String) -> Void
     ) async throws -> DrillReport {
         let clock = SystemClock()
@@ -108,7 +108,7 @@ enum DrillCopy {
     // MARK: The original
 
     private static func original(
-        _ order: DrillOrder, _ server: ServerOptions, _ disk: RealDisk
+        _ order: DrillRequest, _ server: ServerOptions, _ disk: RealDisk
     ) async throws -> (EtcdCluster, Source) {
         if let cluster = order.cluster { return (cluster, try await self.newestSnapshot(of: cluster, disk)) }
         let cluster = try await ControllerClient.with(server.address()) { client in

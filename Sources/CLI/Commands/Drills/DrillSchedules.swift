@@ -57,7 +57,7 @@ struct DrillSchedules: Sendable {
         var drill = drill
         drill.status.phase = .failed
         drill.status.completedAt = self.clock.now()
-        drill.status.message = "It did not run: \(Orders.unknownCluster(name, near: nil))."
+        drill.status.message = "It did not run: \(OneTimeRequests.unknownCluster(name, near: nil))."
         _ = try? await objects.update(drill)
         self.log.warning("the drill \(drill.metadata.name): \(drill.status.message)", metadata: ["cluster": "\(name)"])
         return false

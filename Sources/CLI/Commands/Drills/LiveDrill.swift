@@ -12,7 +12,7 @@ internal import UnixSignals
 
 extension DrillCommand {
     /// Holds a drill on the cluster itself, after a person has agreed.
-    func holdLive(_ order: DrillOrder, _ note: @escaping @Sendable (String) -> Void) async throws -> DrillReport {
+    func holdLive(_ order: DrillRequest, _ note: @escaping @Sendable (String) -> Void) async throws -> DrillReport {
         let clock = SystemClock()
         let members = DrillConnector(GRPCConnector())
         return try await ControllerClient.with(self.server.address()) { client in

@@ -26,7 +26,7 @@ struct AdoptRuntimeOptions: ParsableArguments {
     @Option(name: .long, help: "native or etcd; by default native, if it supports the cluster's release.")
     var engine: EngineType?
 
-    var place: AdoptionWish.Place? {
+    var place: AdoptionRequest.Place? {
         if let address { return .address(address) }
         return self.machines.map { .machines($0 == "all" ? [] : $0.split(separator: ",").map(String.init)) }
     }

@@ -15,20 +15,20 @@ extension DrillReport {
 
     /// Revisions never go back, not even when older data comes back: a restore skips those that clients may have seen.
     private mutating func checkRevisions(_ history: LoadHistory) {
-        let answers = history.operations.map { operation -> RevisionChecker.Answer? in
+        let responses = history.operations.map { operation -> RevisionChecker.Response? in
             guard case .returned(let output, let returned) = operation.outcome else { return nil }
-            return RevisionChecker.Answer(
+            return RevisionChecker.Response(
                 invoked: operation.invoked, returned: returned, revision: output.revision, hasWritten: operation.isWrite)
         }
-        let found = RevisionChecker.violations(in: answers)
+        let found = RevisionChecker.violations(in: responses)
         for violation in found where violation.kind == .stale {
-            self.change(at: answers[violation.later]?.returned ?? 0) { $0.revisionsBack += 1 }
+            self.change(at: responses[violation.later]?.returned ?? 0) { $0.revisionsBack += 1 }
         }
         for kind in [RevisionChecker.Violation.Kind.stale, .duplicate, .late] {
             let alike = found.filter { $0.kind == kind }
-            guard let first = alike.first, let answer = answers[first.later] else { continue }
+            guard let first = alike.first, let response = responses[first.later] else { continue }
             self.violations.append(
-                "An answer at \(seconds(answer.returned)) had \(first.description)\(timesMore(alike.count)).")
+                "An answer at \(seconds(response.returned)) had \(first.description)\(timesMore(alike.count)).")
         }
     }
 

@@ -31,8 +31,8 @@ extension LoadHistory.Operation {
     var isWrite: Bool { if case .put = self.input { true } else { false } }
 }
 
-/// When requests were answered, in the order of time, between the start and the end of the load.
-struct AnswerTimes {
+/// The times of all responses during the load, in ascending order.
+struct ResponseTimes {
     private var writes: [Int]
     private var reads: [Int]
 
@@ -58,10 +58,10 @@ struct AnswerTimes {
 
 extension DrillStepReport {
     /// - Parameter begin: When the step before was over.
-    mutating func measure(_ history: LoadHistory, _ answers: AnswerTimes, from begin: Duration) {
+    mutating func measure(_ history: LoadHistory, _ responses: ResponseTimes, from begin: Duration) {
         let (begin, start, end) = (Int(begin.nanoseconds), Int(self.start.nanoseconds), Int(self.end.nanoseconds))
-        self.withoutWrites = .nanoseconds(answers.longestPause(ofWrites: true, in: start..<max(start, end)))
-        self.withoutReads = .nanoseconds(answers.longestPause(ofWrites: false, in: start..<max(start, end)))
+        self.withoutWrites = .nanoseconds(responses.longestPause(ofWrites: true, in: start..<max(start, end)))
+        self.withoutReads = .nanoseconds(responses.longestPause(ofWrites: false, in: start..<max(start, end)))
 
         let recovered = self.recovery.map { start + Int($0.nanoseconds) } ?? end
         for operation in history.operations {
@@ -78,7 +78,7 @@ extension DrillStepReport {
     }
 }
 
-extension SlowestAnswers {
+extension SlowestResponses {
     fileprivate mutating func add(_ operation: LoadHistory.Operation) {
         guard let returned = operation.returned else { return }
         let time = Duration.nanoseconds(returned - operation.invoked)

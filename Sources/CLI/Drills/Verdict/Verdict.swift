@@ -9,10 +9,10 @@ extension DrillReport {
     /// - Parameter remaining: What the cluster holds when the load is over; nil when it does not answer.
     mutating func judge(_ history: LoadHistory, _ remaining: RemainingKeys?, _ objectives: DrillObjectives) {
         self.load = LoadSeries(history)
-        let answers = AnswerTimes(history)
+        let responses = ResponseTimes(history)
         for index in self.steps.indices {
             let begin = index == 0 ? .zero : self.steps[index - 1].end
-            self.steps[index].measure(history, answers, from: begin)
+            self.steps[index].measure(history, responses, from: begin)
         }
         let missing = remaining.map { MissingWrites(history, $0) }
         for write in missing?.lost ?? [] {

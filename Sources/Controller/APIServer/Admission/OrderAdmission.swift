@@ -7,7 +7,7 @@ extension ObjectReader {
     /// else wait, and be carried out when nobody expects it. Orders in spec files do not come here: they may stand before
     /// their cluster, and wait for it until they expire.
     /// - Returns: The object to store. An approved plan has its full time again.
-    func admitOrder<Object: AdmittedResource>(_ new: Object, was old: Object?, now: Timestamp) async throws -> Object {
+    func admitRequest<Object: AdmittedResource>(_ new: Object, was old: Object?, now: Timestamp) async throws -> Object {
         switch new {
         case let snapshot as EtcdSnapshot where old == nil:
             try Self.checkEnd(snapshot, now)
@@ -22,7 +22,7 @@ extension ObjectReader {
                     "\(restore.metadata.name) is over: \(restore.status.message) It cannot be approved any more.")
             }
             try await self.checkCluster(restore.spec.clusterRef, of: restore, for: "a restore", again: "quorate restore")
-            if before != nil { restore.status.expires = now + Orders.patience }
+            if before != nil { restore.status.expires = now + OneTimeRequests.patience }
             return restore as? Object ?? new
         case let drill as EtcdDrill where (old as? EtcdDrill)?.spec.clusterRef != drill.spec.clusterRef:
             _ = try await self.cluster(drill.spec.clusterRef, of: drill)
@@ -31,7 +31,7 @@ extension ObjectReader {
         }
     }
 
-    private static func checkEnd(_ order: some Order, _ now: Timestamp) throws {
+    private static func checkEnd(_ order: some OneTimeRequest, _ now: Timestamp) throws {
         guard let end = order.end, end <= now else { return }
         throw StatusError.refused("\(order.metadata.name) expired at \(end), and is not carried out any more: ask anew.")
     }
@@ -42,11 +42,11 @@ extension ObjectReader {
         if let cluster = try await self.get(EtcdCluster.self, key: key) { return cluster }
         let prefix = ObjectKey.prefix(plural: EtcdCluster.plural, namespace: namespace)
         let names = try await self.list(EtcdCluster.self, prefix: prefix).items.map(\.metadata.name)
-        let unknown = Orders.unknownCluster(name, near: Orders.nearest(name, in: names))
+        let unknown = OneTimeRequests.unknownCluster(name, near: OneTimeRequests.nearest(name, in: names))
         throw AdmissionError.invalid(SpecErrors(errors: [SpecError("spec.clusterRef", unknown)]))
     }
 
-    private func checkCluster(_ name: String, of order: some Order, for what: String, again: String) async throws {
+    private func checkCluster(_ name: String, of order: some OneTimeRequest, for what: String, again: String) async throws {
         let cluster = try await self.cluster(name, of: order)
         if cluster.metadata.deletionTimestamp != nil {
             throw StatusError.refused("\(name) is being deleted: it is too late for \(what).")

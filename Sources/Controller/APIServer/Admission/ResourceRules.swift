@@ -158,7 +158,7 @@ struct ResourceRules<Object: ServedResource>: Sendable {
         let refusals = Object.refusals(fromAPI: object, changing: existing)
         if !refusals.isEmpty { throw AdmissionError.invalid(SpecErrors(errors: refusals)) }
         try await self.objects.checkPlaces(of: object, was: existing)
-        return try await self.objects.admitOrder(object, was: existing, now: self.clock.now())
+        return try await self.objects.admitRequest(object, was: existing, now: self.clock.now())
     }
 
     // MARK: Reading

@@ -21,7 +21,7 @@ enum OpenAPI {
     ])
 
     /// OpenAPI 2 is read by kubectl as protobuf alone, which it asks for with an `@` after `v2`.
-    static func version2(_ request: APIRequest) -> Answer {
+    static func version2(_ request: APIRequest) -> APIResponse {
         guard request.accept.contains("com.github.proto-openapi.spec.v2") else { return .json(200, self.version2) }
         return .bytes(200, self.version2Message, type: "application/com.github.proto-openapi.spec.v2.v1.0+protobuf")
     }

@@ -153,11 +153,11 @@ extension LiveExecutor {
     }
 
     /// - Parameter answer: What etcd says where it was done before.
-    private func downgrade(_ request: DowngradeRequest, _ via: [String], unless answer: String) async throws(EtcdError) {
+    private func downgrade(_ request: DowngradeRequest, _ via: [String], unless response: String) async throws(EtcdError) {
         do throws(EtcdError) {
             _ = try await self.connect(via).downgrade(request)
         } catch {
-            guard error.message == answer else { throw error }
+            guard error.message == response else { throw error }
         }
     }
 

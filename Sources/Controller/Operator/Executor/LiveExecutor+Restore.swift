@@ -10,7 +10,7 @@ extension LiveExecutor {
 
     /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
-    func resolve(_ question: TargetQuestion, _ places: ClusterPaths, _ report: @escaping Report) async throws -> TargetResolution {
+    func resolve(_ question: TargetQuery, _ places: ClusterPaths, _ report: @escaping Report) async throws -> TargetResolution {
         let (disk, name) = (self.disk(for: places), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
@@ -144,9 +144,9 @@ extension LiveExecutor {
 
 extension RestoreOptions {
     /// The question that leads to the same data, now that the members' data is moved aside.
-    fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuestion {
+    fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
         let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
-        var question = TargetQuestion(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        var question = TargetQuery(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
         if let uri, self.from == nil {
             let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
             if let manifest { question.snapshots = [manifest] } else { question.from = uri }

@@ -158,11 +158,11 @@ extension LiveExecutor {
 
 extension AuthClient {
     /// Changes users, unless etcd says that this was done before.
-    fileprivate func make(_ change: UserChange, unless answer: String) async throws(EtcdError) {
+    fileprivate func make(_ change: UserChange, unless response: String) async throws(EtcdError) {
         do throws(EtcdError) {
             try await self.changeUsers(change)
         } catch {
-            guard error.message == "etcdserver: \(answer)" else { throw error }
+            guard error.message == "etcdserver: \(response)" else { throw error }
         }
     }
 }

@@ -84,9 +84,9 @@ extension LiveExecutor {
         guard places.comparesKeys else { return nil }
         // It reads all keys.
         let connection = self.connect([endpoint], timeout: .seconds(60))
-        guard let answer = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
+        guard let response = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
         // etcd says -1 where nothing is compacted.
-        return MemberHash(revision: revision, compactRevision: max(0, answer.compactRevision), hash: answer.hash)
+        return MemberHash(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
     }
 }
 

@@ -23,7 +23,7 @@ struct RestoreBuilder {
         var remedy = ""
     }
 
-    func build(_ question: TargetQuestion) throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
+    func build(_ question: TargetQuery) throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
         var sources = try self.sources(of: question)
         sources.request.allowsDamagedLog = question.allowsDamagedLog
         sources.request.sourceReleases = question.releases
@@ -62,7 +62,7 @@ struct RestoreBuilder {
         }
     }
 
-    private func sources(of question: TargetQuestion) throws -> Sources {
+    private func sources(of question: TargetQuery) throws -> Sources {
         var request = RestoreRequest(from: [], to: self.staged.workDirectory, target: question.target)
         guard question.aside.isEmpty else {
             request.sources = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)

@@ -94,7 +94,7 @@ struct History: Sendable {
         if object.isOrder, object.endedAt == nil {
             // The reconciler ends those that were given for an earlier cluster of this name.
             guard self.cluster(of: object) == nil else { return nil }
-            let near = Orders.nearest(object.clusterName, in: self.names(beside: object))
+            let near = OneTimeRequests.nearest(object.clusterName, in: self.names(beside: object))
             return object.ended(at: self.now, without: near).map { .end($0) }
         }
         // What a file asks for stays as long as the file.
@@ -159,7 +159,7 @@ extension HistoryObject {
         ObjectKey.key(plural: EtcdCluster.plural, namespace: self.metadata.namespace, name: self.clusterName)
     }
 
-    fileprivate var isOrder: Bool { self is any Order }
+    fileprivate var isOrder: Bool { self is any OneTimeRequest }
 
     fileprivate var clusterGoneSince: Timestamp? {
         self.metadata.annotations[clusterGoneAnnotation].flatMap { Timestamp(rfc3339: $0) }

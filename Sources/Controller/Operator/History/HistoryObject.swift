@@ -41,8 +41,8 @@ extension EtcdSnapshot: HistoryObject {
         var snapshot = self
         snapshot.status.phase = .failed
         snapshot.status.completedAt = now
-        snapshot.status.reason = Orders.Refusal.unknownCluster.rawValue
-        snapshot.status.message = Orders.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
+        snapshot.status.reason = OneTimeRequests.Refusal.unknownCluster.rawValue
+        snapshot.status.message = OneTimeRequests.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
         return snapshot
     }
 }
@@ -58,8 +58,8 @@ extension EtcdRestore: HistoryObject {
         var restore = self
         restore.status.phase = .failed
         restore.status.completedAt = now
-        restore.status.reason = Orders.Refusal.unknownCluster.rawValue
-        restore.status.message = Orders.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
+        restore.status.reason = OneTimeRequests.Refusal.unknownCluster.rawValue
+        restore.status.message = OneTimeRequests.waitedInVain(for: self.spec.clusterRef, until: self.end, near: near)
         return restore
     }
 }

@@ -89,13 +89,13 @@ final class FigureWatch: Sendable {
     private static func key(_ cluster: RuntimeConfiguration) -> String { "\(cluster.key)/\(cluster.uid)" }
 
     private func ask(_ read: @escaping @Sendable () async -> [UInt8]?) async -> [UInt8]? {
-        let (clock, answer) = (self.clock, Task { await read() })
+        let (clock, response) = (self.clock, Task { await read() })
         let alarm = Task {
             try? await clock.sleep(for: Self.patience)
-            answer.cancel()
+            response.cancel()
         }
         defer { alarm.cancel() }
-        return await answer.value
+        return await response.value
     }
 
     private func receive(

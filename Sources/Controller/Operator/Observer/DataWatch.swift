@@ -136,18 +136,18 @@ final class DataWatch: Sendable {
     ) async -> DataComparison {
         // One that is alone agrees with itself: it need not read its database for that.
         if voters.count == 1 { return DataComparison(number: number, revision: revision, hashes: [voters[0].id: 0]) }
-        var (answers, failure) = await Self.hashes(of: voters, at: revision, questions)
-        if failure == Self.unevenness { (answers, failure) = await Self.hashes(of: voters, at: revision, questions) }
+        var (responses, failure) = await Self.hashes(of: voters, at: revision, questions)
+        if failure == Self.unevenness { (responses, failure) = await Self.hashes(of: voters, at: revision, questions) }
         // Of a revision that was compacted itself older releases of etcd give no hash, and newer ones another after a restart
         // than before. While nothing is written, it is the last one that members have, and of that all give the same.
         if failure != nil, voters.allSatisfy({ $0.revision == revision }) {
             let (latest, latestFailure) = await Self.hashes(of: voters, at: 0, questions)
             if latestFailure == nil, latest.allSatisfy({ $0.value.header.revision == revision }) {
-                (answers, failure) = (latest, nil)
+                (responses, failure) = (latest, nil)
             }
         }
         var comparison = DataComparison(
-            number: number, revision: revision, hashes: answers.mapValues(\.hash), failure: failure)
+            number: number, revision: revision, hashes: responses.mapValues(\.hash), failure: failure)
         guard let verdict = comparison.verdict, verdict != .same else { return comparison }
         // Where no key is left, etcd counts what a compaction has still to remove, and members remove at their own pace.
         var wrong: [UInt64] = []
@@ -165,10 +165,10 @@ final class DataWatch: Sendable {
         var answers: [UInt64: HashKVResponse] = [:]
         for voter in voters {
             // Whoever has its port by now may be another one.
-            guard let answer = await questions.hash(voter, revision), answer.header.memberID == voter.id else {
+            guard let response = await questions.hash(voter, revision), response.header.memberID == voter.id else {
                 return (answers, "\(voter.name) gave no hash of revision \(revision)")
             }
-            answers[voter.id] = answer
+            answers[voter.id] = response
         }
         // What was compacted is in no hash.
         let isEven = Set(answers.values.map { max(0, $0.compactRevision) }).count <= 1

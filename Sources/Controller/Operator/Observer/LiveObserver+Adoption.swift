@@ -17,7 +17,7 @@ struct Adoption: Sendable {
 }
 
 /// What one endpoint answered.
-private struct Answer: Sendable {
+private struct Response: Sendable {
     var endpoint: String
     var status: StatusResponse?
     var failure: String?
@@ -66,37 +66,37 @@ extension LiveObserver {
             return seen
         }
         let own = Set(observed.processes.map(\.place.clientURL))
-        var answers = await self.ask(adoption.spec.endpoints.filter { !own.contains($0) })
-        guard let clusterID = Self.clusterID(cluster, observed, answers, &seen) else { return seen }
-        Self.dropStrangers(&answers, of: clusterID, &seen)
-        guard let list = await self.list(observed, answers, clusterID) else {
-            let reason = answers.lazy.compactMap { answer in answer.failure.map { "\(answer.endpoint): \($0)" } }.first
+        var responses = await self.ask(adoption.spec.endpoints.filter { !own.contains($0) })
+        guard let clusterID = Self.clusterID(cluster, observed, responses, &seen) else { return seen }
+        Self.dropStrangers(&responses, of: clusterID, &seen)
+        guard let list = await self.list(observed, responses, clusterID) else {
+            let reason = responses.lazy.compactMap { response in response.failure.map { "\(response.endpoint): \($0)" } }.first
             seen.failure = seen.failure ?? reason ?? "no member gave its list"
             return seen
         }
         let others = observed.others(in: list, than: cluster)
-        answers += await self.ask(Self.unasked(others, adoption.spec.endpoints, answers).filter { !own.contains($0) }, adoption)
-        Self.dropStrangers(&answers, of: clusterID, &seen, isNamed: false)
+        responses += await self.ask(Self.unasked(others, adoption.spec.endpoints, responses).filter { !own.contains($0) }, adoption)
+        Self.dropStrangers(&responses, of: clusterID, &seen, isNamed: false)
         // Behind an address that several members share, each call may meet another one.
         let advertised = Set(list.members.flatMap(\.clientURLs))
-        answers = answers.filter { advertised.contains($0.endpoint) } + answers.filter { !advertised.contains($0.endpoint) }
-        await self.fill(&seen, from: answers, list, of: cluster, observed)
+        responses = responses.filter { advertised.contains($0.endpoint) } + responses.filter { !advertised.contains($0.endpoint) }
+        await self.fill(&seen, from: responses, list, of: cluster, observed)
         return seen
     }
 
     /// Asks each endpoint once, side by side.
     /// - Parameter adoption: What to show those that the spec does not name.
-    private func ask(_ endpoints: [String], _ adoption: Adoption? = nil) async -> [Answer] {
+    private func ask(_ endpoints: [String], _ adoption: Adoption? = nil) async -> [Response] {
         if let adoption { self.credentials.show(adoption.credentials, toAdopted: endpoints) }
-        return await withTaskGroup(of: Answer.self) { group in
+        return await withTaskGroup(of: Response.self) { group in
             for endpoint in endpoints {
                 group.addTask {
                     do throws(EtcdError) {
                         let status = try await self.connect([endpoint], timeout: Self.probeTimeout).status()
-                        return Answer(endpoint: endpoint, status: status)
+                        return Response(endpoint: endpoint, status: status)
                     } catch {
                         let words = error.description
-                        return Answer(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(words) : words)
+                        return Response(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(words) : words)
                     }
                 }
             }
@@ -106,12 +106,12 @@ extension LiveObserver {
 
     /// The cluster that is taken over; before that has begun, the one that answers. Nil where nobody can say.
     private static func clusterID(
-        _ cluster: EtcdCluster, _ observed: ObservedCluster, _ answers: [Answer], _ seen: inout AdoptedObservation
+        _ cluster: EtcdCluster, _ observed: ObservedCluster, _ responses: [Response], _ seen: inout AdoptedObservation
     ) -> UInt64? {
         if let id = cluster.status.clusterID.flatMap({ UInt64($0, radix: 16) }) ?? observed.membership?.clusterID { return id }
-        let answered = answers.filter { $0.status != nil }
+        let answered = responses.filter { $0.status != nil }
         guard let first = answered.first, let id = first.status?.header.clusterID else {
-            seen.failure = answers.first.map { "\($0.endpoint): \($0.failure ?? "does not answer")" } ?? "no endpoint is named"
+            seen.failure = responses.first.map { "\($0.endpoint): \($0.failure ?? "does not answer")" } ?? "no endpoint is named"
             return nil
         }
         guard let other = answered.first(where: { $0.status?.header.clusterID != id }) else { return id }
@@ -122,21 +122,21 @@ extension LiveObserver {
 
     /// - Parameter isNamed: Whether the spec names these endpoints. Else nothing is wrong with it.
     private static func dropStrangers(
-        _ answers: inout [Answer], of clusterID: UInt64, _ seen: inout AdoptedObservation, isNamed: Bool = true
+        _ responses: inout [Response], of clusterID: UInt64, _ seen: inout AdoptedObservation, isNamed: Bool = true
     ) {
-        for answer in answers where isNamed {
-            guard let id = answer.status?.header.clusterID, id != clusterID else { continue }
+        for response in responses where isNamed {
+            guard let id = response.status?.header.clusterID, id != clusterID else { continue }
             seen.failure =
-                "\(answer.endpoint) answers for the cluster \(String(id, radix: 16)), not for \(String(clusterID, radix: 16))"
+                "\(response.endpoint) answers for the cluster \(String(id, radix: 16)), not for \(String(clusterID, radix: 16))"
         }
-        answers.removeAll { $0.status != nil && $0.status?.header.clusterID != clusterID }
+        responses.removeAll { $0.status != nil && $0.status?.header.clusterID != clusterID }
     }
 
     /// The member list, from whoever knows it best, to find the leader by. Without one, every member still has its own.
-    private func list(_ observed: ObservedCluster, _ answers: [Answer], _ clusterID: UInt64) async -> ObservedMembership? {
+    private func list(_ observed: ObservedCluster, _ responses: [Response], _ clusterID: UInt64) async -> ObservedMembership? {
         if let own = observed.membership, own.clusterID == clusterID { return own }
-        for answer in answers.filter(\.leads) + answers.filter({ $0.status != nil && !$0.leads }) {
-            let list = await self.membership(at: answer.endpoint, isCurrent: false)
+        for response in responses.filter(\.leads) + responses.filter({ $0.status != nil && !$0.leads }) {
+            let list = await self.membership(at: response.endpoint, isCurrent: false)
             if let list, list.clusterID == clusterID { return list }
         }
         return nil
@@ -144,11 +144,11 @@ extension LiveObserver {
 
     /// Where members say that they can be reached, of those that did not answer there yet. Many etcd say `localhost`, since
     /// nobody told them better: that is followed only by who reached them there.
-    private static func unasked(_ members: [Member], _ endpoints: [String], _ answers: [Answer]) -> [String] {
+    private static func unasked(_ members: [Member], _ endpoints: [String], _ responses: [Response]) -> [String] {
         let isHere = endpoints.contains { Self.isLocal($0) }
         var urls: [String] = []
         for member in members {
-            let answered = answers.filter { $0.status?.header.memberID == member.id }.map(\.endpoint)
+            let answered = responses.filter { $0.status?.header.memberID == member.id }.map(\.endpoint)
             guard !member.clientURLs.contains(where: { answered.contains($0) }) else { continue }
             for url in member.clientURLs where !endpoints.contains(url) && !urls.contains(url) {
                 if isHere || !Self.isLocal(url) { urls.append(url) }
@@ -164,11 +164,11 @@ extension LiveObserver {
 
     /// Puts together what the members answered.
     private func fill(
-        _ seen: inout AdoptedObservation, from answers: [Answer], _ list: ObservedMembership, of cluster: EtcdCluster,
+        _ seen: inout AdoptedObservation, from responses: [Response], _ list: ObservedMembership, of cluster: EtcdCluster,
         _ observed: ObservedCluster
     ) async {
         let ownTerm = observed.membership == nil ? 0 : observed.leaderTerm(of: list.clusterID)
-        let leader = answers.filter(\.leads).max { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }
+        let leader = responses.filter(\.leads).max { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }
         if let leader, leader.status?.raftTerm ?? 0 > ownTerm {
             seen.membership = await self.membership(at: leader.endpoint)
             if let refusal = await self.userRefusal(at: leader.endpoint) { seen.failure = Self.wantsUser(refusal) }
@@ -177,21 +177,21 @@ extension LiveObserver {
         }
         if seen.membership == nil, seen.failure == nil { seen.failure = "no leader gave its member list" }
         seen.members = observed.others(in: seen.membership ?? list, than: cluster).map { entry in
-            let answer =
-                answers.first { $0.status?.header.memberID == entry.id }
-                ?? answers.first { $0.status == nil && entry.clientURLs.contains($0.endpoint) }
+            let response =
+                responses.first { $0.status?.header.memberID == entry.id }
+                ?? responses.first { $0.status == nil && entry.clientURLs.contains($0.endpoint) }
             let silence = entry.name.isEmpty ? "it has not started yet" : "it answers at no known client URL"
             var member = AdoptedMember(
-                entry: entry, endpoint: answer?.endpoint ?? entry.clientURLs.first ?? "", status: answer?.status,
-                failure: answer.map(\.failure) ?? silence)
+                entry: entry, endpoint: response?.endpoint ?? entry.clientURLs.first ?? "", status: response?.status,
+                failure: response.map(\.failure) ?? silence)
             // An endpoint that does not answer may be its.
-            member.isAsked = answer != nil || entry.name.isEmpty || answers.contains { $0.status == nil }
+            member.isAsked = response != nil || entry.name.isEmpty || responses.contains { $0.status == nil }
             return member
         }
-        guard answers.contains(where: { $0.status?.errors.contains { $0.contains("alarm:") } ?? false }) else {
+        guard responses.contains(where: { $0.status?.errors.contains { $0.contains("alarm:") } ?? false }) else {
             return seen.alarms = observed.alarms ?? []
         }
-        let endpoint = leader?.endpoint ?? answers.first { $0.status != nil }?.endpoint
+        let endpoint = leader?.endpoint ?? responses.first { $0.status != nil }?.endpoint
         do throws(EtcdError) {
             if let endpoint { seen.alarms = try await self.connect([endpoint], timeout: Self.probeTimeout).alarms() }
         } catch {

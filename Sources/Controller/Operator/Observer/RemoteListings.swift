@@ -100,9 +100,9 @@ package final class RemoteListings: Sendable {
         let key = Key(path: place.path, uid: owner.uid)
         if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
             await self.wait(atMost: patience) {
-                let answer: Result<SnapshotListing, BackupError>
-                do throws(BackupError) { answer = .success(try await list()) } catch { answer = .failure(error) }
-                self.receive(answer, key, owner)
+                let response: Result<SnapshotListing, BackupError>
+                do throws(BackupError) { response = .success(try await list()) } catch { response = .failure(error) }
+                self.receive(response, key, owner)
             }
         }
         return self.take(key)
@@ -128,12 +128,12 @@ package final class RemoteListings: Sendable {
         }
     }
 
-    private func receive(_ answer: Result<SnapshotListing, BackupError>, _ key: Key, _ owner: SnapshotOwner) {
+    private func receive(_ response: Result<SnapshotListing, BackupError>, _ key: Key, _ owner: SnapshotOwner) {
         self.state.withLock { state in
             guard var seen = state.seen[key], seen.owner == owner else { return }
             seen.isOut = false
             seen.isNews = true
-            switch answer {
+            switch response {
             case .success(let snapshots):
                 (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)
                 seen.listedChanges = seen.changes

@@ -11,7 +11,7 @@ internal import Runtimes
 internal import Synchronization
 
 extension LiveExecutor: KeyUndeleter {
-    public func undelete(_ order: UndeleteOrder, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
+    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
         AsyncStream { stream in
             let work = UndeleteWork(executor: self, order: order, cluster: cluster) { stream.yield($0) }
             let task = Task {
@@ -29,7 +29,7 @@ extension LiveExecutor: KeyUndeleter {
 /// from that snapshot's own history, or from the backups. Nothing but the missing keys is written, and nothing is stopped.
 private struct UndeleteWork: Sendable {
     let executor: LiveExecutor
-    let order: UndeleteOrder
+    let order: UndeleteRequest
     let cluster: EtcdCluster
     let tell: @Sendable ([UndeleteNews]) -> Void
 

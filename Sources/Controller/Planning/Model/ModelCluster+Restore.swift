@@ -23,7 +23,7 @@ extension ModelCluster {
         self.agreements[index].users = snapshot?.contents.isAuthEnabled == true ? .butRoot : .off
     }
 
-    func resolve(_ question: TargetQuestion) -> TargetResolution {
+    func resolve(_ question: TargetQuery) -> TargetResolution {
         var resolved = ResolvedTarget(revision: 0, snapshot: nil, meaning: "")
         let survivor = question.survivors.isEmpty ? nil : self.agreement(question.clusterID)
         if let agreement = self.agreement(aside: question.aside) {

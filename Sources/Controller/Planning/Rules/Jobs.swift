@@ -142,7 +142,7 @@ extension DecisionBuilder {
             !self.view.isQuorate || self.hasSpaceAlarm || self.view[labels.member]?.isHealthy != true
         // A person may restart a member just because its defragmentation hangs.
         case (.restart(let start, _, _), .defragment(let member, _)):
-            start.name == member && self.view[member].map { self.isOrderedToRestart($0) && !$0.isHealthy } == true
+            start.name == member && self.view[member].map { self.isRestartRequested($0) && !$0.isHealthy } == true
         case (.resolveTarget, .removeSnapshots): true
         // A changed question replaces the earlier one of its restore, and an approved restore goes before a preview.
         case (.resolveTarget(let new), .resolveTarget(let old)): new.asker == old.asker || new.stagesData && !old.stagesData

@@ -36,8 +36,8 @@ extension DecisionBuilder {
     var sizeRefusal: (reason: String, until: String)? { self.refusal(of: .size) }
 
     /// What the first claim waits for, and which others do.
-    private func refusal(of wish: WaitingClaim.Wish) -> (reason: String, until: String)? {
-        let claims = (self.input.observed.volumes?.waiting ?? []).filter { $0.wish == wish }
+    private func refusal(of request: WaitingClaim.Request) -> (reason: String, until: String)? {
+        let claims = (self.input.observed.volumes?.waiting ?? []).filter { $0.wish == request }
         guard let first = claims.first else { return nil }
         let others = claims.dropFirst().map(\.name).joined(separator: ", ")
         return (others.isEmpty ? first.reason : "\(first.reason) (also \(others))", first.remedy)
@@ -45,12 +45,12 @@ extension DecisionBuilder {
 
     /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
     mutating func reportVolumes() {
-        for wish in WaitingClaim.Wish.allCases {
-            guard let refusal = self.refusal(of: wish) else { continue }
-            if !self.cluster.status.blocked.contains(where: { $0.action == wish.rawValue }) {
+        for request in WaitingClaim.Request.allCases {
+            guard let refusal = self.refusal(of: request) else { continue }
+            if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue }) {
                 self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
             }
-            self.block(wish.rawValue, refusal.reason, until: refusal.until)
+            self.block(request.rawValue, refusal.reason, until: refusal.until)
         }
         if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
             self.event(advice.reason, advice.message, .warning)

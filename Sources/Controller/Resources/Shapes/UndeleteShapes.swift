@@ -1,7 +1,7 @@
 public import YAML
 
-extension UndeleteOrder: Fielded, Documented {
-    package static var blank: UndeleteOrder { UndeleteOrder(prefix: "") }
+extension UndeleteRequest: Fielded, Documented {
+    package static var blank: UndeleteRequest { UndeleteRequest(prefix: "") }
 
     package mutating func fields(_ list: inout Fields) {
         // Without it a typing error would ask for all keys.

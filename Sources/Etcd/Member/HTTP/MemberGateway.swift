@@ -29,7 +29,7 @@ struct MemberGateway: Sendable {
         }
         let (who, calls) = (Credentials(request), self.calls.forwarding(request.headers))
         guard route.form == .unary else { return self.stream(route, request, calls, who, respond) }
-        let answer = Task {
+        let response = Task {
             do throws(GatewayError) {
                 respond(.json(.ok, try await Self.call(route, body, calls, who)))
             } catch {
@@ -37,18 +37,18 @@ struct MemberGateway: Sendable {
             }
         }
         // Who waits for a lock and goes must not get it. What else was asked is carried out, as over HTTP everywhere here.
-        if route.waits { request.departure.whenGone { answer.cancel() } }
+        if route.waits { request.departure.whenGone { response.cancel() } }
     }
 
     private static func call(
         _ route: GatewayRoute, _ body: [UInt8], _ calls: OwnCalls, _ who: Credentials?
     ) async throws(GatewayError) -> [UInt8] {
         let message = try route.message(fromJSON: body)
-        let answer: [UInt8]
-        do throws(GRPCStatus) { answer = try await calls.call(route.rpc, message, as: who) } catch {
+        let response: [UInt8]
+        do throws(GRPCStatus) { response = try await calls.call(route.rpc, message, as: who) } catch {
             throw GatewayError(error)
         }
-        return try route.json(fromMessage: answer)
+        return try route.json(fromMessage: response)
     }
 
     // MARK: Streams
@@ -58,7 +58,7 @@ struct MemberGateway: Sendable {
         _ route: GatewayRoute, _ request: HTTP1Request, _ calls: OwnCalls, _ who: Credentials?,
         _ respond: @escaping @Sendable (HTTP1Response) -> Void
     ) {
-        let pipe = AnswerPipe()
+        let pipe = ResponsePipe()
         let call: any OwnStream
         do throws(GRPCStatus) {
             call = try calls.stream(route.rpc, as: who) { await pipe.put($0) }
@@ -89,7 +89,7 @@ struct MemberGateway: Sendable {
     }
 
     /// The response begins with the first message: until then its status may still be that of an error.
-    private func response(_ pipe: AnswerPipe, _ route: GatewayRoute, _ end: Task<Void, Never>) async -> HTTP1Response {
+    private func response(_ pipe: ResponsePipe, _ route: GatewayRoute, _ end: Task<Void, Never>) async -> HTTP1Response {
         let first = await pipe.take()
         guard case .end(let status) = first else {
             return HTTP1Response(.ok, headers: HTTP1Response.ofJSON) { try await self.write(first, pipe, route, end, to: $0) }
@@ -102,7 +102,7 @@ struct MemberGateway: Sendable {
     /// Writes a line for each message of a call, and one for its error.
     /// - Parameter end: Cancelling it cancels the call.
     private func write(
-        _ first: AnswerPipe.Item?, _ pipe: AnswerPipe, _ route: GatewayRoute, _ end: Task<Void, Never>, to writer: HTTP1Writer
+        _ first: ResponsePipe.Item?, _ pipe: ResponsePipe, _ route: GatewayRoute, _ end: Task<Void, Never>, to writer: HTTP1Writer
     ) async throws {
         defer { end.cancel() }
         try await withTaskCancellationHandler {
@@ -119,8 +119,8 @@ struct MemberGateway: Sendable {
     }
 }
 
-/// Hands the answers of a call over one by one: a client that reads slowly holds the call up.
-private final class AnswerPipe: Sendable {
+/// Passes a call's responses on one at a time, so that a slow client applies back-pressure.
+private final class ResponsePipe: Sendable {
     enum Item: Sendable {
         case message([UInt8])
         case end(GRPCStatus)

@@ -79,8 +79,8 @@ final class PeerMeter: Sendable {
     /// Asks a peer for something small, and notes how long the answer took.
     func probe(_ id: UInt64, _ url: String, _ client: PeerClient, _ headers: [(String, String)]) {
         let begin = SystemClock().uptime()
-        client.send(.GET, url, PeerPath.probing, headers: headers).whenSuccess { answer in
-            if answer.status == 200 { self.answered(id, after: SystemClock().uptime() - begin) }
+        client.send(.GET, url, PeerPath.probing, headers: headers).whenSuccess { response in
+            if response.status == 200 { self.answered(id, after: SystemClock().uptime() - begin) }
         }
     }
 

@@ -36,9 +36,9 @@ enum MemberMessage: Sendable {
     /// The others say that this member is one no more.
     case removedByPeers
     /// What a peer asks for that this member's thread must answer, and the body of its request.
-    case peerRequest(PeerAnswer, [UInt8], @Sendable (PeerReply) -> Void)
+    case peerRequest(PeerRoute, [UInt8], @Sendable (PeerReply) -> Void)
     /// What became of a request that was handed on to the leader.
-    case forwarded(MemberCore.Forward, Result<PeerClient.Answer, any Error>)
+    case forwarded(MemberCore.Forward, Result<PeerClient.Response, any Error>)
     /// What each other member says its release is; nil where it does not answer.
     case versions([UInt64: String?])
     /// What the others hold. It is settled once this member has applied all that they had then.

@@ -11,18 +11,18 @@ extension MemberThread {
     /// Works out the hash of the keys. Of a large database that takes longer than the others wait for a leader, so another
     /// thread does it.
     mutating func hash(
-        _ request: HashKVRequest, _ answer: @escaping @Sendable (Result<HashKVResponse, StoreError>) -> Void
+        _ request: HashKVRequest, _ response: @escaping @Sendable (Result<HashKVResponse, StoreError>) -> Void
     ) {
         do throws(StoreError) {
             let hasher = try self.core.store.keyHasher(request)
             let snapshot = try self.core.snapshot()
             self.hashing.send {
                 defer { snapshot.close() }
-                do throws(StoreError) { answer(.success(try hasher.hash(snapshot))) } catch { answer(.failure(error)) }
+                do throws(StoreError) { response(.success(try hasher.hash(snapshot))) } catch { response(.failure(error)) }
             }
         } catch {
             if error.isFatal { self.core.failure = MemberError(.disk, error.message) }
-            answer(.failure(error))
+            response(.failure(error))
         }
     }
 
@@ -36,8 +36,8 @@ extension MemberThread {
         let (members, memberID) = (self.core.store.members.map(\.id), self.core.identity.memberID)
         guard self.core.isLeader, members.count > 1 else { return }
         let (mailbox, transport) = (self.mailbox, self.transport)
-        self.hash(HashKVRequest()) { answer in
-            guard case .success(let own) = answer else { return }
+        self.hash(HashKVRequest()) { response in
+            guard case .success(let own) = response else { return }
             transport.compare(own, of: memberID, members).whenSuccess { mailbox.send(.hashes($0, isSettled: false)) }
         }
     }
@@ -81,9 +81,9 @@ extension PeerTransport {
     fileprivate func compare(
         _ own: HashKVResponse, of memberID: UInt64, _ members: [UInt64]
     ) -> EventLoopFuture<KeyHashes> {
-        let answers = members.filter { $0 != memberID }.map { self.hash(of: $0, at: own.hashRevision) }
-        return EventLoopFuture.whenAllSucceed(answers, on: self.loop).map { answers in
-            KeyHashes(memberID: memberID, own: own, peers: answers.compactMap { $0 }, memberCount: members.count)
+        let responses = members.filter { $0 != memberID }.map { self.hash(of: $0, at: own.hashRevision) }
+        return EventLoopFuture.whenAllSucceed(responses, on: self.loop).map { responses in
+            KeyHashes(memberID: memberID, own: own, peers: responses.compactMap { $0 }, memberCount: members.count)
         }
     }
 

@@ -13,7 +13,7 @@ extension MemberThread {
     // MARK: Asked by a peer
 
     mutating func handle(
-        _ request: PeerAnswer, _ body: [UInt8], _ respond: @escaping @Sendable (PeerReply) -> Void,
+        _ request: PeerRoute, _ body: [UInt8], _ respond: @escaping @Sendable (PeerReply) -> Void,
         _ events: inout [MemberCore.Event]
     ) {
         switch request {
@@ -85,7 +85,7 @@ extension MemberThread {
     func forward(_ forward: Forward) {
         let mailbox = self.mailbox
         let leader = self.core.leader
-        let answer =
+        let response =
             switch forward {
             case .keepAlive(_, let request):
                 self.transport.request(.POST, leader, PeerPath.leases, body: request.encoded(), isRepeatable: true)
@@ -95,11 +95,11 @@ extension MemberThread {
             case .promote(_, let id, let token):
                 self.transport.request(.POST, leader, "\(PeerPath.promotion)/\(id)", token: token)
             }
-        answer.whenComplete { mailbox.send(.forwarded(forward, $0)) }
+        response.whenComplete { mailbox.send(.forwarded(forward, $0)) }
     }
 
     mutating func handle(
-        _ forward: Forward, _ result: Result<PeerClient.Answer, any Error>, _ batch: inout ReplyBatch
+        _ forward: Forward, _ result: Result<PeerClient.Response, any Error>, _ batch: inout ReplyBatch
     ) {
         let answer = try? result.get()
         switch forward {
@@ -124,7 +124,7 @@ extension MemberThread {
         }
     }
 
-    private func promotion(_ answer: PeerClient.Answer?) -> MemberCore.Answer {
+    private func promotion(_ answer: PeerClient.Response?) -> MemberCore.Response {
         guard let answer else { return .failure(.timedOut) }
         switch answer.status {
         case 200:

@@ -120,8 +120,8 @@ struct MemberThread: ~Copyable {
         if let step = effects.defragmentation { self.run(step) }
         self.requestVersions(uptime)
         self.requestHashes(uptime)
-        for (caller, answer) in effects.answers { self.respond(caller, answer, &batch) }
-        for (stream, answer) in effects.keepAlives { self.respond(stream, answer, &batch) }
+        for (caller, response) in effects.answers { self.respond(caller, response, &batch) }
+        for (stream, response) in effects.keepAlives { self.respond(stream, response, &batch) }
         self.send(effects.watches, &batch)
         if !batch.isEmpty { self.server.send(batch) }
         if effects.isRemoved { throw MemberError.removed }
@@ -233,7 +233,7 @@ struct MemberThread: ~Copyable {
         batch.finish(renewals.call.id, .ok)
     }
 
-    mutating func respond(_ caller: MemberCore.Caller, _ answer: MemberCore.Answer, _ batch: inout ReplyBatch) {
+    mutating func respond(_ caller: MemberCore.Caller, _ answer: MemberCore.Response, _ batch: inout ReplyBatch) {
         switch (self.waiters.remove(caller), answer) {
         case (nil, _): break
         case (.call(let id), .success(.longRange(let range, let snapshot))):
@@ -272,7 +272,7 @@ struct MemberThread: ~Copyable {
     }
 
     /// A caller whose answer `respond` gets.
-    mutating func caller(_ respond: @escaping @Sendable (MemberCore.Answer) -> Void) -> MemberCore.Caller {
+    mutating func caller(_ respond: @escaping @Sendable (MemberCore.Response) -> Void) -> MemberCore.Caller {
         self.waiters.add(.closure(respond))
     }
 

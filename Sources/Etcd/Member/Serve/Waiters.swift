@@ -5,7 +5,7 @@ internal import MemberCore
 enum Waiter {
     case call(CallID)
     /// A peer, or one who asks over HTTP/1.
-    case closure(@Sendable (MemberCore.Answer) -> Void)
+    case closure(@Sendable (MemberCore.Response) -> Void)
     /// A read of a probe, by its number.
     case probe(UInt64)
 }

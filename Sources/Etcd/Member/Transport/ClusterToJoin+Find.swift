@@ -25,16 +25,16 @@ extension ClusterToJoin {
         for member in configuration.initialCluster where member.name != configuration.name {
             for url in member.peerURLs {
                 do {
-                    let answer = try await client.send(.GET, url, PeerPath.members).get()
-                    guard answer.status == 200,
-                        let id = answer.headers.first(name: PeerHeaders.clusterIDName).flatMap({ PeerHeaders.id($0) })
+                    let response = try await client.send(.GET, url, PeerPath.members).get()
+                    guard response.status == 200,
+                        let id = response.headers.first(name: PeerHeaders.clusterIDName).flatMap({ PeerHeaders.id($0) })
                     else {
-                        problems.append("\(url): answered \(answer.status)")
+                        problems.append("\(url): answered \(response.status)")
                         continue
                     }
-                    let cluster = try self.match(configuration, clusterID: id, try PeerMembers.read(answer.body))
-                    if let answer = try? await client.send(.GET, url, PeerPath.version).get(), answer.status == 200 {
-                        try configuration.level.checkJoining(url, try PeerVersion(json: answer.body))
+                    let cluster = try self.match(configuration, clusterID: id, try PeerMembers.read(response.body))
+                    if let response = try? await client.send(.GET, url, PeerPath.version).get(), response.status == 200 {
+                        try configuration.level.checkJoining(url, try PeerVersion(json: response.body))
                     }
                     return cluster
                 } catch let error as MemberError {
@@ -54,11 +54,11 @@ extension ClusterToJoin {
     private static func checkIsNew(_ configuration: MemberConfiguration, _ client: PeerClient) async throws {
         let members = MemberParts.firstMembers(configuration)
         guard let own = members.first(where: { $0.name == configuration.name }) else { return }
-        let answers = members.filter { $0.id != own.id }.flatMap(\.peerURLs).map {
+        let responses = members.filter { $0.id != own.id }.flatMap(\.peerURLs).map {
             client.send(.GET, $0, PeerPath.members, timeout: .seconds(1))
         }
-        for answer in try await EventLoopFuture.whenAllComplete(answers, on: client.group.next()).get() {
-            guard let answer = try? answer.get(), answer.status == 200, let members = try? PeerMembers.read(answer.body) else {
+        for response in try await EventLoopFuture.whenAllComplete(responses, on: client.group.next()).get() {
+            guard let response = try? response.get(), response.status == 200, let members = try? PeerMembers.read(response.body) else {
                 continue
             }
             for member in members where member.id == own.id { try self.checkIsNew(member, configuration) }

@@ -8,14 +8,14 @@ internal import MemberCore
 struct KeptConnections: Sendable {
     private struct Connection {
         let channel: any Channel
-        let collector: AnswerCollector
+        let collector: ResponseCollector
     }
 
     private struct Request {
         let head: HTTPRequestHead
         let body: [UInt8]
         let deadline: NIODeadline
-        let promise: EventLoopPromise<PeerClient.Answer>
+        let promise: EventLoopPromise<PeerClient.Response>
 
         var question: Question { Question(path: self.head.uri, body: self.body) }
     }
@@ -33,7 +33,7 @@ struct KeptConnections: Sendable {
         var count = 0
         var dialing = 0
         var waiting = CircularBuffer<Request>()
-        var questions: [Question: EventLoopFuture<PeerClient.Answer>] = [:]
+        var questions: [Question: EventLoopFuture<PeerClient.Response>] = [:]
     }
 
     let loop: any EventLoop
@@ -53,9 +53,9 @@ struct KeptConnections: Sendable {
     /// - Parameter timeout: For the whole of it, the wait for a connection too.
     func send(
         _ head: HTTPRequestHead, _ body: [UInt8], to url: String, timeout: TimeAmount
-    ) -> EventLoopFuture<PeerClient.Answer> {
+    ) -> EventLoopFuture<PeerClient.Response> {
         self.loop.flatSubmit {
-            let promise = self.loop.makePromise(of: PeerClient.Answer.self)
+            let promise = self.loop.makePromise(of: PeerClient.Response.self)
             let request = Request(head: head, body: body, deadline: .now() + timeout, promise: promise)
             if let same = self.peers.value[url]?.questions[request.question] {
                 promise.completeWith(same)
@@ -104,7 +104,7 @@ struct KeptConnections: Sendable {
     private func dial(_ url: String) {
         self.peers.value[url]?.count += 1
         self.peers.value[url]?.dialing += 1
-        let bound = NIOLoopBound(AnswerCollector(nil, limit: PeerClient.limit), eventLoop: self.loop)
+        let bound = NIOLoopBound(ResponseCollector(nil, limit: PeerClient.limit), eventLoop: self.loop)
         self.dialer.connect(to: url, on: self.loop, timeout: .seconds(5)) { channel in
             try channel.pipeline.syncOperations.addHTTPClientHandlers()
             try channel.pipeline.syncOperations.addHandler(bound.value)
@@ -128,14 +128,14 @@ struct KeptConnections: Sendable {
     }
 
     private func send(_ request: Request, on connection: Connection, isNew: Bool, _ url: String) {
-        let answer = self.loop.makePromise(of: PeerClient.Answer.self)
-        connection.collector.expect(answer)
+        let response = self.loop.makePromise(of: PeerClient.Response.self)
+        connection.collector.expect(response)
         PeerClient.write(request.head, request.body, connection.channel)
         // When its time is over, an answer could still come, and be taken for the next one's.
         let channel = connection.channel
         request.promise.futureResult.whenFailure { _ in channel.close(promise: nil) }
         let kept = NIOLoopBound(connection, eventLoop: self.loop)
-        answer.futureResult.whenComplete { result in
+        response.futureResult.whenComplete { result in
             self.putBack(kept.value, url, result)
             if case .failure(let error) = result, !isNew, error as? ChannelError == .eof || error is IOError {
                 // The peer may have closed it just now: then it has not looked at the request.
@@ -147,8 +147,8 @@ struct KeptConnections: Sendable {
         }
     }
 
-    private func putBack(_ connection: Connection, _ url: String, _ result: Result<PeerClient.Answer, any Error>) {
-        if case .success(let answer) = result, answer.headers.first(name: "Connection")?.lowercased() != "close" {
+    private func putBack(_ connection: Connection, _ url: String, _ result: Result<PeerClient.Response, any Error>) {
+        if case .success(let response) = result, response.headers.first(name: "Connection")?.lowercased() != "close" {
             self.peers.value[url]?.idle.append(connection)
         } else {
             self.peers.value[url]?.count -= 1

@@ -6,7 +6,7 @@ internal import MemberCore
 
 /// One request to a peer's URL and its whole answer, on a connection of its own, or on one that was kept.
 struct PeerClient: Sendable {
-    struct Answer: Sendable {
+    struct Response: Sendable {
         var status: Int
         var headers: HTTPHeaders
         var body: [UInt8]
@@ -24,19 +24,19 @@ struct PeerClient: Sendable {
     func send(
         _ method: HTTPMethod, _ url: String, _ path: String, headers: [(name: String, value: String)] = [],
         body: [UInt8] = [], timeout: TimeAmount = .seconds(5)
-    ) -> EventLoopFuture<Answer> {
+    ) -> EventLoopFuture<Response> {
         let fields = headers.map { ($0.name, $0.value) }
         if let kept = self.kept {
             let head = Self.head(method, url, path, fields, length: body.count)
             return kept.send(head, body, to: url, timeout: timeout)
         }
         let loop = self.group.next()
-        let promise = loop.makePromise(of: Answer.self)
+        let promise = loop.makePromise(of: Response.self)
         let timer = loop.scheduleTask(in: timeout) { promise.fail(ChannelError.connectTimeout(timeout)) }
         promise.futureResult.whenComplete { _ in timer.cancel() }
         self.dialer.connect(to: url, on: loop, timeout: timeout) { channel in
             try channel.pipeline.syncOperations.addHTTPClientHandlers()
-            try channel.pipeline.syncOperations.addHandler(AnswerCollector(promise, limit: Self.limit))
+            try channel.pipeline.syncOperations.addHandler(ResponseCollector(promise, limit: Self.limit))
         }.whenComplete { result in
             switch result {
             case .failure(let error): promise.fail(error)
@@ -71,22 +71,22 @@ struct PeerClient: Sendable {
     }
 }
 
-/// Puts an answer together.
-final class AnswerCollector: ChannelInboundHandler {
+/// Assembles an HTTP response from its parts.
+final class ResponseCollector: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 
     /// Nil between two requests on a connection that is kept.
-    private var promise: EventLoopPromise<PeerClient.Answer>?
+    private var promise: EventLoopPromise<PeerClient.Response>?
     private let limit: Int
-    private var answer: PeerClient.Answer?
+    private var answer: PeerClient.Response?
 
-    init(_ promise: EventLoopPromise<PeerClient.Answer>?, limit: Int) {
+    init(_ promise: EventLoopPromise<PeerClient.Response>?, limit: Int) {
         self.promise = promise
         self.limit = limit
     }
 
     /// For the next answer on a connection that is kept.
-    func expect(_ promise: EventLoopPromise<PeerClient.Answer>) {
+    func expect(_ promise: EventLoopPromise<PeerClient.Response>) {
         self.promise = promise
         self.answer = nil
     }
@@ -94,18 +94,18 @@ final class AnswerCollector: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch self.unwrapInboundIn(data) {
         case .head(let head):
-            self.answer = PeerClient.Answer(status: Int(head.status.code), headers: head.headers, body: [])
+            self.answer = PeerClient.Response(status: Int(head.status.code), headers: head.headers, body: [])
         case .body(let part):
             guard let count = self.answer?.body.count, count + part.readableBytes <= self.limit else {
                 return self.errorCaught(context: context, error: ChannelError.inputClosed)
             }
             self.answer?.body += part.readableBytesView
         case .end:
-            guard let answer = self.answer else { return }
+            guard let response = self.answer else { return }
             // The next request may begin within.
             let promise = self.promise
             self.promise = nil
-            promise?.succeed(answer)
+            promise?.succeed(response)
         }
     }
 

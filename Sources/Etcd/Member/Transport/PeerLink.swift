@@ -155,13 +155,13 @@ final class PeerLink {
             .whenComplete { link.value.posted($0, body.count) }
     }
 
-    private func posted(_ result: Result<PeerClient.Answer, any Error>, _ bytes: Int) {
+    private func posted(_ result: Result<PeerClient.Response, any Error>, _ bytes: Int) {
         self.posts -= 1
-        guard case .success(let answer) = result else {
+        guard case .success(let response) = result else {
             self.picked += 1
             return self.reportLost()
         }
-        switch PeerOutcome(postStatus: answer.status, body: String(decoding: answer.body, as: UTF8.self)) {
+        switch PeerOutcome(postStatus: response.status, body: String(decoding: response.body, as: UTF8.self)) {
         case .accepted: self.context.meter.sent(bytes, to: self.id)
         case .removed: self.context.mailbox.send(.removedByPeers)
         default: self.reportLost()

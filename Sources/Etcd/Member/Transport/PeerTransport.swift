@@ -206,25 +206,25 @@ final class PeerTransport: Sendable {
     func request(
         _ method: HTTPMethod, _ member: UInt64, _ path: String, body: [UInt8] = [], isRepeatable: Bool = false,
         token: String? = nil, timeout: TimeAmount = .seconds(5)
-    ) -> EventLoopFuture<PeerClient.Answer> {
+    ) -> EventLoopFuture<PeerClient.Response> {
         let headers = self.context.headers(to: nil) + (token.map { [(name: "Authorization", value: $0)] } ?? [])
         let client = PeerClient(dialer: self.context.dialer, group: self.context.loop, kept: isRepeatable ? self.kept : nil)
-        let none = self.context.loop.makeFailedFuture(ChannelError.ioOnClosedChannel) as EventLoopFuture<PeerClient.Answer>
+        let none = self.context.loop.makeFailedFuture(ChannelError.ioOnClosedChannel) as EventLoopFuture<PeerClient.Response>
         // One that changes over to TLS, or moves, may not be there yet at the first URL.
-        return self.urls(of: member).prefix(isRepeatable || method == .GET ? 4 : 1).reduce(none) { answer, url in
-            answer.flatMapError { _ in client.send(method, url, path, headers: headers, body: body, timeout: timeout) }
+        return self.urls(of: member).prefix(isRepeatable || method == .GET ? 4 : 1).reduce(none) { response, url in
+            response.flatMapError { _ in client.send(method, url, path, headers: headers, body: body, timeout: timeout) }
         }
     }
 
     /// The release that each member reports; nil for one that does not respond.
     /// - Parameter members: Nil for all known peers.
     func releases(of members: [UInt64]? = nil, timeout: TimeAmount) -> EventLoopFuture<[UInt64: String?]> {
-        let answers = (members ?? Array(self.book.peers().keys)).map { id in
+        let responses = (members ?? Array(self.book.peers().keys)).map { id in
             self.request(.GET, id, PeerPath.version, timeout: timeout)
                 .map { (id, $0.status == 200 ? (try? PeerVersion(json: $0.body))?.server : nil) }
                 .flatMapErrorThrowing { _ in (id, nil) }
         }
-        return EventLoopFuture.whenAllSucceed(answers, on: self.loop).map { Dictionary($0) { first, _ in first } }
+        return EventLoopFuture.whenAllSucceed(responses, on: self.loop).map { Dictionary($0) { first, _ in first } }
     }
 
     // MARK: In
@@ -255,8 +255,8 @@ final class PeerTransport: Sendable {
     }
 
     /// Everything but streams and snapshots.
-    func respond(to answer: PeerAnswer, _ body: [UInt8], _ respond: @escaping @Sendable (PeerReply) -> Void) {
-        switch answer {
+    func respond(to response: PeerRoute, _ body: [UInt8], _ respond: @escaping @Sendable (PeerReply) -> Void) {
+        switch response {
         case .openStream, .receiveSnapshot: break
         case .refuse(let refusal): respond(.refusal(refusal))
         case .receiveMessage: respond(self.receive(body))
@@ -266,7 +266,7 @@ final class PeerTransport: Sendable {
         case .downgradeEnabled:
             respond(PeerReply(status: 200, body: Array(String(self.book.read().isDowngradeEnabled).utf8)))
         case .promote, .leases, .leasesInternal, .hashKV:
-            if !self.mailbox.send(.peerRequest(answer, body, respond)) { respond(.text(503, "the member is ending")) }
+            if !self.mailbox.send(.peerRequest(response, body, respond)) { respond(.text(503, "the member is ending")) }
         }
     }
 

@@ -27,10 +27,10 @@ struct SnapshotPost: Sendable {
     }
 
     private func send() throws -> Bool {
-        let promise = self.loop.makePromise(of: PeerClient.Answer.self)
+        let promise = self.loop.makePromise(of: PeerClient.Response.self)
         let connection = self.dialer.connect(to: self.url, on: self.loop, timeout: .seconds(5)) { channel in
             try channel.pipeline.syncOperations.addHTTPClientHandlers()
-            try channel.pipeline.syncOperations.addHandler(AnswerCollector(promise, limit: 4096))
+            try channel.pipeline.syncOperations.addHandler(ResponseCollector(promise, limit: 4096))
         }
         let channel: any Channel
         do { channel = try connection.wait() } catch {
@@ -53,8 +53,8 @@ struct SnapshotPost: Sendable {
         try channel.writeAndFlush(HTTPClientRequestPart.end(nil)).wait()
         let timer = channel.eventLoop.scheduleTask(in: Self.answerTimeout) { promise.fail(ChannelError.eof) }
         defer { timer.cancel() }
-        let answer = try promise.futureResult.wait()
-        return PeerOutcome(postStatus: answer.status, body: String(decoding: answer.body, as: UTF8.self)) == .accepted
+        let response = try promise.futureResult.wait()
+        return PeerOutcome(postStatus: response.status, body: String(decoding: response.body, as: UTF8.self)) == .accepted
     }
 
     private static func write(_ bytes: [UInt8], _ channel: any Channel) throws {

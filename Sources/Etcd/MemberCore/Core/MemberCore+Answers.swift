@@ -7,7 +7,7 @@ extension MemberCore {
     package var isLearner: Bool { self.raft.confState.learners.contains(self.identity.memberID) }
 
     /// Answers what is read here and now, if whoever asks may know it.
-    mutating func response(to request: ClientRequest, _ who: Credentials?) -> Answer {
+    mutating func response(to request: ClientRequest, _ who: Credentials?) -> Response {
         if self.store.isAuthEnabled, let error = self.refusal(ofReading: request, who) { return .failure(error) }
         // One key is quick. Others may take long, and all wait for them.
         guard request.readsMany, let clock = self.clock else { return self.response(to: request) }
@@ -17,7 +17,7 @@ extension MemberCore {
     }
 
     /// Answers what is read here and now.
-    private mutating func response(to request: ClientRequest) -> Answer {
+    private mutating func response(to request: ClientRequest) -> Response {
         do throws(StoreError) {
             switch request {
             case .range(let range):
@@ -117,13 +117,13 @@ extension MemberCore {
     }
 
     /// What the proposer of an entry is told, now that it is applied.
-    func response(to kind: Proposals.Kind, _ result: Store.ApplyResult) -> Answer {
+    func response(to kind: Proposals.Kind, _ result: Store.ApplyResult) -> Response {
         switch (kind, result) {
         case (_, .failure(let error)): return .failure(error)
         case (.rootRole, .success(.auth(.roleGet(var response)))):
             response.perm = [Permission(permType: .readWrite, key: [], rangeEnd: [0])]
             return .success(.other(response))
-        case (.request, _), (.login, _), (.rootRole, _): return Answer(result)
+        case (.request, _), (.login, _), (.rootRole, _): return Response(result)
         case (.downgrade, _): return .success(.other(self.downgradeResponse))
         case (.members, _): return .success(.other(MembersResponse(header: self.memberHeader, members: self.memberList)))
         case (.memberAdd(let id), _):

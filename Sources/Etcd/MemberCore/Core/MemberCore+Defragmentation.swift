@@ -23,8 +23,8 @@ extension MemberCore {
         }
     }
 
-    private mutating func endDefragmentation(_ answer: Answer) {
-        for caller in self.defragmenting { self.effects.answers.append((caller, answer)) }
+    private mutating func endDefragmentation(_ response: Response) {
+        for caller in self.defragmenting { self.effects.answers.append((caller, response)) }
         self.defragmenting = []
     }
 }

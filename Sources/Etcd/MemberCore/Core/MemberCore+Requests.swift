@@ -77,8 +77,8 @@ extension MemberCore {
             || metadata.confState.voters.contains(message.from) && self.files.hasReceived(metadata.index)
     }
 
-    private mutating func respond(_ caller: Caller, _ answer: Answer) {
-        self.effects.answers.append((caller, answer))
+    private mutating func respond(_ caller: Caller, _ response: Response) {
+        self.effects.answers.append((caller, response))
     }
 
     private mutating func handle(_ caller: Caller, _ request: ClientRequest, _ who: Credentials?) {

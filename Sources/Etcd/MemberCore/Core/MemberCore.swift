@@ -14,7 +14,7 @@ internal import WriteAheadLog
 package struct MemberCore: ~Copyable {
     /// Who waits for an answer, by a number that the core's owner chose.
     package typealias Caller = Int
-    package typealias Answer = Result<ClientResponse, StoreError>
+    package typealias Response = Result<ClientResponse, StoreError>
 
     /// What happened.
     package enum Event: Sendable {
@@ -57,7 +57,7 @@ package struct MemberCore: ~Copyable {
 
     /// What is to be done about it.
     package struct Effects {
-        package var answers: [(caller: Caller, answer: Answer)] = []
+        package var answers: [(caller: Caller, answer: Response)] = []
         package var watches: [WatchStreams.Message] = []
         package var keepAlives: [(stream: StreamID, answer: Result<LeaseKeepAliveResponse, StoreError>)] = []
         /// To be done on another thread; what comes of each is to be told.
@@ -90,7 +90,7 @@ package struct MemberCore: ~Copyable {
     /// The oldest first.
     var moves: [LeaderMove] = []
     /// The answers to compactions whose clients wait until the rows are gone.
-    private var compacting: [(caller: Caller, answer: Answer)] = []
+    private var compacting: [(caller: Caller, answer: Response)] = []
     /// Who waits for the database to be defragmented.
     var defragmenting: [Caller] = []
     var watches: WatchStreams
@@ -345,11 +345,11 @@ package struct MemberCore: ~Copyable {
         if case .login = waiter.kind, case .request(let request) = content {
             return self.finishLogin(waiter.caller, request, result)
         }
-        let answer = self.response(to: waiter.kind, result)
+        let response = self.response(to: waiter.kind, result)
         if content.isPhysicalCompaction, !result.isFailure {
-            self.compacting.append((waiter.caller, answer))
+            self.compacting.append((waiter.caller, response))
         } else {
-            self.effects.answers.append((waiter.caller, answer))
+            self.effects.answers.append((waiter.caller, response))
         }
     }
 

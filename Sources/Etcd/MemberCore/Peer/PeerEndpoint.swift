@@ -22,7 +22,7 @@ public struct PeerRequest: Sendable {
 
 /// What is to be done about a request on a peer URL.
 public struct PeerDecision: Sendable, Hashable {
-    public var answer: PeerAnswer
+    public var answer: PeerRoute
     /// `X-Etcd-Cluster-ID`, if the answer is to carry it.
     public var clusterID: UInt64?
     /// `X-Server-Version`, if the answer is to carry it.
@@ -42,8 +42,8 @@ public struct PeerDecision: Sendable, Hashable {
     }
 }
 
-/// How a request on a peer URL goes on.
-public enum PeerAnswer: Sendable, Hashable {
+/// How a request on a peer URL is handled.
+public enum PeerRoute: Sendable, Hashable {
     /// 200, and then the messages for that member, for as long as it reads.
     case openStream(PeerStreamKind, to: UInt64)
     /// The body is a message. 204 once it is processed.
@@ -150,11 +150,11 @@ public struct PeerEndpoint: Sendable, Hashable {
 
     private func route(
         _ request: PeerRequest, _ decision: inout PeerDecision, _ isPeer: (UInt64) -> Bool, _ isRemoved: (UInt64) -> Bool
-    ) throws(PeerRefusal) -> PeerAnswer {
-        func only(_ method: String, _ answer: PeerAnswer, telling id: UInt64? = nil) throws(PeerRefusal) -> PeerAnswer {
+    ) throws(PeerRefusal) -> PeerRoute {
+        func only(_ method: String, _ response: PeerRoute, telling id: UInt64? = nil) throws(PeerRefusal) -> PeerRoute {
             guard request.method == method else { throw .method(method) }
             decision.clusterID = id
-            return answer
+            return response
         }
         switch request.path {
         case PeerPath.pipeline, PeerPath.snapshot:
@@ -172,10 +172,10 @@ public struct PeerEndpoint: Sendable, Hashable {
         case PeerPath.downgradeEnabled:
             return try only("GET", .downgradeEnabled, telling: self.clusterID)
         case PeerPath.hashKV:
-            let answer = try only("GET", .hashKV, telling: self.clusterID)
+            let response = try only("GET", .hashKV, telling: self.clusterID)
             let asked = request[PeerHeaders.clusterIDName]
             guard asked.isEmpty || asked == PeerHeaders.text(self.clusterID) else { throw .clusterIDMismatch }
-            return answer
+            return response
         case let path where path.hasPrefix("/raft/stream/"):
             return try self.stream(request, &decision, isPeer, isRemoved)
         case let path where path.hasPrefix("\(PeerPath.promotion)/"):
@@ -191,20 +191,20 @@ public struct PeerEndpoint: Sendable, Hashable {
     }
 
     private func post(
-        _ request: PeerRequest, _ decision: inout PeerDecision, _ answer: PeerAnswer
-    ) throws(PeerRefusal) -> PeerAnswer {
+        _ request: PeerRequest, _ decision: inout PeerDecision, _ response: PeerRoute
+    ) throws(PeerRefusal) -> PeerRoute {
         guard request.method == "POST" else { throw .method("POST") }
         decision.clusterID = self.clusterID
         try self.checkCompatibility(request)
         if let from = PeerHeaders.id(request[PeerHeaders.serverFromName]) {
             decision.remote = Self.remote(from, request)
         }
-        return answer
+        return response
     }
 
     private func stream(
         _ request: PeerRequest, _ decision: inout PeerDecision, _ isPeer: (UInt64) -> Bool, _ isRemoved: (UInt64) -> Bool
-    ) throws(PeerRefusal) -> PeerAnswer {
+    ) throws(PeerRefusal) -> PeerRoute {
         guard request.method == "GET" else { throw .method("GET") }
         decision.clusterID = self.clusterID
         decision.serverVersion = self.version.description

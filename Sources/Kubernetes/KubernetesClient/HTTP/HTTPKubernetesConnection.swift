@@ -26,14 +26,14 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         (self.base, self.http) = KubernetesHTTPClients.client(of: access)
     }
 
-    package func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesAnswer {
+    package func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse {
         try await self.exchange(request) { response, silence in try await Self.answer(response, silence) }
     }
 
     package func stream(
         _ request: KubernetesRequest, onLine: @escaping @Sendable ([UInt8]) async -> Void
     ) async throws(KubernetesError) {
-        let refusal: KubernetesAnswer? = try await self.exchange(request) { response, silence in
+        let refusal: KubernetesResponse? = try await self.exchange(request) { response, silence in
             guard (200..<300).contains(response.status.code) else { return try await Self.answer(response, silence) }
             var lines = LineSplitter(limit: Self.mostBytes)
             for try await part in response.body {
@@ -47,7 +47,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         if let refusal { throw KubernetesError(refusal) }
     }
 
-    private static func answer(_ response: HTTPClientResponse, _ silence: Silence) async throws -> KubernetesAnswer {
+    private static func answer(_ response: HTTPClientResponse, _ silence: Silence) async throws -> KubernetesResponse {
         var body: [UInt8] = []
         for try await part in response.body {
             silence.heard()
@@ -59,7 +59,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         // A body that was given up ends like one that is whole.
         try Task.checkCancellation()
         let pause = response.headers.first(name: "Retry-After").flatMap { Int64($0) }
-        return KubernetesAnswer(status: Int(response.status.code), body: body, retryAfter: pause.map { .seconds($0) })
+        return KubernetesResponse(status: Int(response.status.code), body: body, retryAfter: pause.map { .seconds($0) })
     }
 
     /// Sends a request, with new credentials if the ones that are known are refused.

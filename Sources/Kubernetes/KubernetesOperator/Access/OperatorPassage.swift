@@ -42,10 +42,10 @@ package final class OperatorPassage: Sendable {
         let server = HTTPKubernetesConnection(try place.kubeconfig.access().access)
         let path = KubernetesKind.secret.path(namespace: place.namespace, name: ConsoleKey.secret)
         do throws(KubernetesError) {
-            let answer = try await server.send(
+            let response = try await server.send(
                 KubernetesRequest("GET", path, timeout: .seconds(10)))
-            guard answer.status == 200 else { throw KubernetesError(answer) }
-            guard let secret = try? Node.read(json: answer.body), let key = ConsoleKey(in: secret) else {
+            guard response.status == 200 else { throw KubernetesError(response) }
+            guard let secret = try? Node.read(json: response.body), let key = ConsoleKey(in: secret) else {
                 throw KubernetesError(.notFound, "the Secret \(ConsoleKey.secret) has no key")
             }
             let service = await Self.findService(in: place.namespace, server) ?? Self.service
@@ -59,7 +59,7 @@ package final class OperatorPassage: Sendable {
     private static func findService(in namespace: String, _ server: HTTPKubernetesConnection) async -> String? {
         var request = KubernetesRequest("GET", KubernetesKind.service.path(namespace: namespace), timeout: .seconds(10))
         request.query["labelSelector"] = "app.kubernetes.io/name=quorate"
-        guard let answer = try? await server.send(request), let list = try? Node.read(json: answer.body) else { return nil }
+        guard let response = try? await server.send(request), let list = try? Node.read(json: response.body) else { return nil }
         for service in list["items"]?.sequence ?? [] {
             let console = service["spec"]?["ports"]?.sequence?.first { $0["name"]?.string == "console" }
             if let name = service["metadata"]?["name"]?.string, let port = console?["port"]?.int { return "\(name):\(port)" }

@@ -105,8 +105,8 @@ package final class PushedStore: Sendable {
             for write in objects { try await self.catchUp(write.key) }
             var question = request
             question.success = []
-            let answer = try await self.store.txn(question)
-            guard answer.succeeded else { return answer }
+            let response = try await self.store.txn(question)
+            guard response.succeeded else { return response }
             var changed = request
             var pushed: [PushedWrite] = []
             var isOutdated = false

@@ -153,8 +153,8 @@ public struct Agent: Service {
             guard let body = request.body, let message = AgentMessage(received: body) else {
                 throw RuntimeError(.other, "no call came")
             }
-            let answer = try await self.answer(try message.value(AgentRequest.self), message.bytes)
-            return HTTP1Response(.ok, body: answer.encoded)
+            let response = try await self.answer(try message.value(AgentRequest.self), message.bytes)
+            return HTTP1Response(.ok, body: response.encoded)
         } catch {
             return HTTP1Response(.unprocessableEntity, body: AgentMessage(error).encoded)
         }

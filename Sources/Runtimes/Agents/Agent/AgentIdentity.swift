@@ -38,7 +38,7 @@ public struct AgentIdentity: Sendable {
     }
 
     /// Keeps what a controller gave the machine. The last file says that all are there.
-    func store(_ admission: JoinAnswer, key: KeyPair, on disk: any Disk) throws(RuntimeError) {
+    func store(_ admission: JoinResponse, key: KeyPair, on disk: any Disk) throws(RuntimeError) {
         try RuntimeError.onDisk { () throws(DiskError) in
             try disk.makeDirectory(self.directory)
             // Terms of other controllers say nothing to this one's.

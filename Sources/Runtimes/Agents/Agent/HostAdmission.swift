@@ -25,9 +25,9 @@ enum HostAdmission: Hashable {
     ///   - wish: The entry that the machine would have.
     ///   - all: The entries that there are.
     ///   - hadMembers: Whether members were last seen on the machine of that name.
-    init(of wish: EtcdHost, among all: [EtcdHost], hadMembers: Bool) {
-        let name = wish.metadata.name
-        if let other = all.first(where: { $0.hasAddress(of: wish) && !$0.isOver(for: wish) }) {
+    init(of request: EtcdHost, among all: [EtcdHost], hadMembers: Bool) {
+        let name = request.metadata.name
+        if let other = all.first(where: { $0.hasAddress(of: request) && !$0.isOver(for: request) }) {
             let remedy =
                 other.metadata.deletionTimestamp == nil
                 ? "leave out --name, or first run  quorate delete host \(other.metadata.name)"
@@ -40,10 +40,10 @@ enum HostAdmission: Hashable {
             return
         }
         let isDeleted = known.metadata.deletionTimestamp != nil
-        if known.isSame(as: wish) || known.spec.address == wish.spec.address {
-            self = .replace(isDeleted ? wish : known.renewed(by: wish), former: nil, remark: known.remark(on: wish, hadMembers))
+        if known.isSame(as: request) || known.spec.address == request.spec.address {
+            self = .replace(isDeleted ? request : known.renewed(by: request), former: nil, remark: known.remark(on: request, hadMembers))
         } else if isDeleted {
-            self = .replace(wish, former: hadMembers ? known.former : nil, remark: hadMembers ? known.farewell : nil)
+            self = .replace(request, former: hadMembers ? known.former : nil, remark: hadMembers ? known.farewell : nil)
         } else {
             let other = "\(name) is another machine, at \(known.spec.address)"
             self = .refuse(
@@ -72,16 +72,16 @@ extension EtcdHost {
     }
 
     /// The entry with what the machine says of itself now.
-    fileprivate func renewed(by wish: EtcdHost) -> EtcdHost {
+    fileprivate func renewed(by request: EtcdHost) -> EtcdHost {
         var host = self
-        host.spec.address = wish.spec.address
-        host.metadata.labels.merge(wish.metadata.labels) { $1 }
-        host.metadata.annotations[machineAnnotation] = wish.machine ?? self.machine
+        host.spec.address = request.spec.address
+        host.metadata.labels.merge(request.metadata.labels) { $1 }
+        host.metadata.annotations[machineAnnotation] = request.machine ?? self.machine
         return host
     }
 
-    fileprivate func remark(on wish: EtcdHost, _ hadMembers: Bool) -> String? {
-        guard hadMembers, self.spec.address != wish.spec.address else { return nil }
+    fileprivate func remark(on request: EtcdHost, _ hadMembers: Bool) -> String? {
+        guard hadMembers, self.spec.address != request.spec.address else { return nil }
         return "its members are still reached at \(self.spec.address): they are replaced one after another"
     }
 
@@ -105,25 +105,25 @@ extension ObjectStore {
     ///
     /// - Returns: What the person at the machine should know.
     /// - Throws: A refusal that says what to do.
-    public func admit(_ wish: EtcdHost) async throws(ObjectStoreError) -> String? {
+    public func admit(_ request: EtcdHost) async throws(ObjectStoreError) -> String? {
         while true {
             let all = try await self.list(EtcdHost.self).items
-            let places = try await self.places(on: wish.metadata.name).filter { !$0.members.isEmpty }
-            let known = all.first { $0.metadata.name == wish.metadata.name }
+            let places = try await self.places(on: request.metadata.name).filter { !$0.members.isEmpty }
+            let known = all.first { $0.metadata.name == request.metadata.name }
             let hadMembers = !places.isEmpty || (known?.status.members ?? 0) > 0
             do throws(ObjectStoreError) {
-                let admission = HostAdmission(of: wish, among: all, hadMembers: hadMembers)
-                if case .refuse(let reason) = admission { throw ObjectStoreError(.refused, key: wish.storeKey, reason) }
-                for other in all where other.hasAddress(of: wish) {
+                let admission = HostAdmission(of: request, among: all, hadMembers: hadMembers)
+                if case .refuse(let reason) = admission { throw ObjectStoreError(.refused, key: request.storeKey, reason) }
+                for other in all where other.hasAddress(of: request) {
                     // What answers there from now on is this machine.
                     for record in try await self.places(on: other.metadata.name) { _ = try await self.delete(record) }
                     _ = try await self.delete(other)
                 }
                 guard case .replace(var host, let former, let remark) = admission else {
-                    _ = try await self.create(wish)
+                    _ = try await self.create(request)
                     return nil
                 }
-                if let known, known.metadata.deletionTimestamp != nil, !known.isSame(as: wish) {
+                if let known, known.metadata.deletionTimestamp != nil, !known.isSame(as: request) {
                     // Members that were on the former machine are not on this one.
                     if let former { try await self.createUnlessThere(former) }
                     for record in places {

@@ -63,14 +63,14 @@ struct MemberReadiness: Sendable {
     }
 
     func isReady() async -> Bool {
-        guard let answer = await self.ask("/readyz?verbose") else { return false }
-        if answer.status == 404 {
+        guard let response = await self.ask("/readyz?verbose") else { return false }
+        if response.status == 404 {
             // etcd has it from 3.4.29 and 3.5.11 on. A full database is no reason: clients must reach it to make room.
             guard await self.ask("/health?exclude=NOSPACE")?.status == 200 else { return false }
-        } else if answer.status != 200 {
+        } else if response.status != 200 {
             return false
         }
-        if answer.status == 200, answer.text.contains("non_learner") { return true }
+        if response.status == 200, response.text.contains("non_learner") { return true }
         // Learners of such releases say that they are ready.
         guard let metrics = await self.ask("/metrics"), metrics.status == 200 else { return false }
         return !metrics.text.split(separator: "\n").contains("etcd_server_is_learner 1")

@@ -153,7 +153,7 @@ package struct AgentLink: Sendable {
     /// See ``Runtime/needsData(_:of:from:)``. The data is made here, where snapshots and archives are, and then sent.
     package func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, through caller: AgentCaller
-    ) async throws(RuntimeError) -> DataWish? {
+    ) async throws(RuntimeError) -> DataRequest? {
         let need = try await self.ask(.needsData(member: member, origin: origin), of: cluster, as: DataNeed.self)
         guard need.isNeeded else { return nil }
         let (scratch, directory) = (caller.scratch, "\(caller.scratch)/\(cluster.directoryName)")
@@ -161,7 +161,7 @@ package struct AgentLink: Sendable {
             try disk.removeTree(directory)
             try disk.makeDirectory(scratch)
         }
-        return DataWish(place: self.here(need.place), directory: directory)
+        return DataRequest(place: self.here(need.place), directory: directory)
     }
 
     /// Sends a directory of data, and has the agent put it in place.

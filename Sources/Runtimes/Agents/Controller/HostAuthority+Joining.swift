@@ -31,7 +31,7 @@ extension HostAuthority: Registrar {
         }
     }
 
-    public func admit(_ request: JoinRequest, from address: String) async throws(RuntimeError) -> JoinAnswer {
+    public func admit(_ request: JoinRequest, from address: String) async throws(RuntimeError) -> JoinResponse {
         let signer = try await self.signer()
         guard let token = JoinToken(request.token) else { throw RuntimeError(.refused, "that is not a token") }
         if let refusal = token.refusal(by: signer, now: self.clock.now()) { throw RuntimeError(.refused, refusal) }
@@ -52,7 +52,7 @@ extension HostAuthority: Registrar {
         object.metadata.generation = 1
         do throws(ObjectStoreError) {
             let remark = try await self.objects.admit(object)
-            return JoinAnswer(certificate: certificate, authority: signer.certificate, host: host, remark: remark)
+            return JoinResponse(certificate: certificate, authority: signer.certificate, host: host, remark: remark)
         } catch {
             throw RuntimeError(error.code == .refused ? .refused : .other, error.message)
         }

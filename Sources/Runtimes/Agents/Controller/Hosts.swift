@@ -127,10 +127,10 @@ public final class Hosts: Runtime {
         try await self.lookWhereNotLeading()
         let machines = self.state.withLock { $0.machines.mapValues { $0.failure == nil } }
         let found = await withTaskGroup(of: Result<[MemberProcess], RuntimeError>.self) { group in
-            for (machine, answers) in machines {
+            for (machine, responses) in machines {
                 group.addTask {
                     do throws(RuntimeError) {
-                        return .success(try await self.members(of: cluster, on: machine, answers: answers, acts: acts))
+                        return .success(try await self.members(of: cluster, on: machine, answers: responses, acts: acts))
                     } catch {
                         return .failure(error)
                     }
@@ -287,7 +287,7 @@ public final class Hosts: Runtime {
 
     public func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? {
+    ) async throws(RuntimeError) -> DataRequest? {
         try await self.link(toMachineOf: member, cluster).needsData(member, of: cluster, from: origin, through: self.caller)
     }
 

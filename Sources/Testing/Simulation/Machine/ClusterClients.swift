@@ -53,10 +53,10 @@ struct ClusterClients {
     }
 
     mutating func receive(from cluster: SimulatedCluster) {
-        for (_, call, answer) in cluster.answers {
+        for (_, call, response) in cluster.answers {
             switch self.waiting.removeValue(forKey: call) {
-            case .write(let key): self.note(key, answer)
-            case .read(let known): if case .success(.range(let range)) = answer { self.check(range, since: known) }
+            case .write(let key): self.note(key, response)
+            case .read(let known): if case .success(.range(let range)) = response { self.check(range, since: known) }
             case nil: break
             }
         }
@@ -64,7 +64,7 @@ struct ClusterClients {
 
     /// - Returns: Whether the write was acknowledged. One that was not may have happened all the same.
     @discardableResult
-    mutating func note(_ key: Int, _ answer: MemberCore.Answer?) -> Bool {
+    mutating func note(_ key: Int, _ answer: MemberCore.Response?) -> Bool {
         guard case .success(.put(let response))? = answer else { return false }
         self.written[key] = Write(cluster: response.header.clusterID, revision: response.header.revision)
         return true

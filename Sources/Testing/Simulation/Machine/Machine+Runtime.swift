@@ -186,14 +186,14 @@ extension Machine: Runtime {
 
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) throws(RuntimeError) -> DataWish? {
+    ) throws(RuntimeError) -> DataRequest? {
         guard let place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
         }
         if self.data(of: place) == .present, place.origin == origin { return nil }
         try self.refuseUnlessEmpty(place)
         self.count += 1
-        return DataWish(place: place.place, directory: "\(place.directory)/restore-\(self.count)")
+        return DataRequest(place: place.place, directory: "\(place.directory)/restore-\(self.count)")
     }
 
     func fill(

@@ -100,7 +100,7 @@ actor Machine {
     }
 
     /// - Returns: Nil where no answer came.
-    func ask(_ member: SimulatedMember, _ request: ClientRequest, timeout: Duration) -> MemberCore.Answer? {
+    func ask(_ member: SimulatedMember, _ request: ClientRequest, timeout: Duration) -> MemberCore.Response? {
         self.answer(of: member, timeout: timeout) { .call($0, request) }
     }
 
@@ -111,7 +111,7 @@ actor Machine {
 
     private func answer(
         of member: SimulatedMember, timeout: Duration, to event: (Int) -> MemberCore.Event
-    ) -> MemberCore.Answer? {
+    ) -> MemberCore.Response? {
         self.lastCall += 1
         let (call, end) = (self.lastCall, self.cluster.now + timeout)
         member.events.append(event(call))
@@ -196,8 +196,8 @@ actor Machine {
         for _ in 0..<count {
             guard let member = self.leader else { continue }
             let (key, request) = self.clients.nextWrite()
-            let answer = self.ask(member, .put(request), timeout: .seconds(7))
-            if self.clients.note(key, answer) { acknowledged += 1 }
+            let response = self.ask(member, .put(request), timeout: .seconds(7))
+            if self.clients.note(key, response) { acknowledged += 1 }
         }
         return acknowledged
     }

@@ -98,10 +98,10 @@ struct MemberClients {
     // MARK: Answers
 
     mutating func take(from cluster: inout SimulatedCluster) {
-        for (_, call, answer) in cluster.answers {
+        for (_, call, response) in cluster.answers {
             guard let place = self.calls.removeValue(forKey: call), let waiting = self.waiting[place].waiting else { continue }
             self.waiting[place].waiting = nil
-            if let reply = EtcdReply(answer) {
+            if let reply = EtcdReply(response) {
                 self.history.complete(waiting.operation, reply)
                 self.acknowledged += 1
             } else {

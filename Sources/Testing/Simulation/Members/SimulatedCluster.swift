@@ -20,7 +20,7 @@ struct SimulatedCluster {
     /// Who led each term.
     private(set) var leaders: [Term: UInt64] = [:]
     /// What was answered to clients in this step.
-    var answers: [(member: Int, call: Int, answer: MemberCore.Answer)] = []
+    var answers: [(member: Int, call: Int, answer: MemberCore.Response)] = []
     var watchMessages: [(member: Int, message: (stream: StreamID, response: WatchResponse))] = []
     var keepAlives: [(member: Int, stream: StreamID, answer: Result<LeaseKeepAliveResponse, StoreError>)] = []
     private var nextListening = Duration.zero
@@ -142,8 +142,8 @@ struct SimulatedCluster {
             var versions: [UInt64: String?] = [:]
             for id in ids where id != member.id {
                 let other = self.place(of: id).map { self.members[$0] }
-                let answers = other.map { $0.isUp && !self.network.isCut($0.number, member.number, at: self.now) } ?? false
-                versions[id] = .some(answers ? other?.configuration.level.server : nil)
+                let responses = other.map { $0.isUp && !self.network.isCut($0.number, member.number, at: self.now) } ?? false
+                versions[id] = .some(responses ? other?.configuration.level.server : nil)
             }
             if !versions.isEmpty { member.events.append(.versions(versions)) }
         }
@@ -246,12 +246,12 @@ struct SimulatedCluster {
         if !effects.answers.isEmpty || !effects.watches.isEmpty || !effects.keepAlives.isEmpty {
             self.checkDurability(of: member)
         }
-        for (call, answer) in effects.answers {
-            let answer = answer.decoded
-            self.answers.append((member.number, call, answer))
-            self.trace.note(3, UInt64(call), answer.traceWord)
+        for (call, response) in effects.answers {
+            let response = response.decoded
+            self.answers.append((member.number, call, response))
+            self.trace.note(3, UInt64(call), response.traceWord)
         }
-        for (stream, answer) in effects.keepAlives { self.keepAlives.append((member.number, stream, answer)) }
+        for (stream, response) in effects.keepAlives { self.keepAlives.append((member.number, stream, response)) }
         for forward in effects.forwards { self.pass(forward, of: member) }
         for message in effects.watches.flatMap(\.responses) { self.watchMessages.append((member.number, message)) }
         for transfer in effects.snapshots {

@@ -35,7 +35,7 @@ struct FleetRuntime: Runtime {
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) { throw Self.unused }
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
-    ) async throws(RuntimeError) -> DataWish? { throw Self.unused }
+    ) async throws(RuntimeError) -> DataRequest? { throw Self.unused }
     func fill(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
     ) async throws(RuntimeError) { throw Self.unused }

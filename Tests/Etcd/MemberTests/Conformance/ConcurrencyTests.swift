@@ -201,8 +201,8 @@ struct LockOrderTests {
         var waiting: [(lease: Int64, fate: Fate, task: Task<String, Never>)] = []
         for lease in Int64(17)...28 {
             let task = Task {
-                let answer = await member.lock("l", lease)
-                guard answer.contains("LockResponse") else { return answer }
+                let response = await member.lock("l", lease)
+                guard response.contains("LockResponse") else { return response }
                 owners.add("\(lease)")
                 return await member.unlock("l/\(String(lease, radix: 16))")
             }
@@ -221,8 +221,8 @@ struct LockOrderTests {
         #expect(owners.all.isEmpty, "seed \(seed)")
         _ = await member.unlock("l/10")
         for (lease, fate, task) in waiting {
-            let answer = await task.value
-            if fate == .loses { #expect(answer.contains("mutex: session is expired"), "seed \(seed), \(lease): \(answer)") }
+            let response = await task.value
+            if fate == .loses { #expect(response.contains("mutex: session is expired"), "seed \(seed), \(lease): \(response)") }
         }
         #expect(owners.all == waiting.filter { $0.fate == .stays }.map { "\($0.lease)" }, "seed \(seed)")
         let left = try await member.call(Methods.range, RangeRequest(key: [0], rangeEnd: [0]))

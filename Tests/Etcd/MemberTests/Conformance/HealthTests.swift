@@ -18,12 +18,12 @@ struct HealthTests {
             let path = target.prefix { $0 != "?" }
             let probe = try #require(HealthProbe(path: path, query: queryFields(of: target)))
             var probes = HealthProbes()
-            let answer = Mutex<HealthProbe.Verdict?>(nil)
+            let response = Mutex<HealthProbe.Verdict?>(nil)
             let condition = HealthProbes.Condition(alarms: alarms, hasLeader: hasLeader, isLearner: isLearner)
-            for read in probes.begin(probe, condition, { verdict in answer.withLock { $0 = verdict } }) {
+            for read in probes.begin(probe, condition, { verdict in response.withLock { $0 = verdict } }) {
                 probes.completeRead(read.number, failure: failing.contains(read.isSerializable) ? "etcdserver: no" : nil)
             }
-            return try #require(answer.withLock { $0 })
+            return try #require(response.withLock { $0 })
         }
         let true1 = #"{"health":"true","reason":""}"#
         #expect(try verdict("/health").text == true1)

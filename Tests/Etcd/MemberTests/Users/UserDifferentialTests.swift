@@ -195,15 +195,15 @@ struct UserTrial {
         let watch = self.requests.watch()
         // A watch needs the permissions of a range. Before 3.5.33 etcd checked only the first key of an open-ended one.
         let range = RangeRequest(key: watch.key, rangeEnd: watch.rangeEnd, serializable: true, countOnly: true)
-        let answer = await self.atTheirs(caller) { await $0.ask(.range(range), $1) }
+        let response = await self.atTheirs(caller) { await $0.ask(.range(range), $1) }
         // What ends it: the last event of all that there are, where the watch may be and wants one.
         let all = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: watch.startRevision)
         let told = try await self.atTheirs(.root) { member, _ in try await member.history(all, until: revision) }
         let last = told.flatMap(\.events).last { watch.wants($0) }?.kv.modRevision
-        guard let last = answer.isRefusal || told.contains(where: \.canceled) ? .max : last else { return }
+        guard let last = response.isRefusal || told.contains(where: \.canceled) ? .max : last else { return }
         let mine = try await self.atOurs(caller) { member, _ in try await member.history(watch, until: last) }
         let wanted: [WatchResponse]
-        if let reason = answer.watchReason {
+        if let reason = response.watchReason {
             wanted = [WatchResponse(watchID: -1, created: true, canceled: true, cancelReason: reason)]
         } else {
             wanted = try await self.atTheirs(caller) { member, _ in try await member.history(watch, until: last) }
@@ -212,7 +212,7 @@ struct UserTrial {
         guard one == other else {
             throw Difference(description: "call \(self.index), \(watch) by \(caller): \(one), not \(other)")
         }
-        if answer.isRefusal { self.refused += 1 } else { self.allowed += 1 }
+        if response.isRefusal { self.refused += 1 } else { self.allowed += 1 }
     }
 
     // MARK: Both members

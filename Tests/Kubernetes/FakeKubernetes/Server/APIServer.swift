@@ -41,7 +41,7 @@ struct APIServer {
         return "\(network).\(self.addresses / 250).\(self.addresses % 250 + 1)"
     }
 
-    mutating func answer(_ request: KubernetesRequest) -> KubernetesAnswer {
+    mutating func answer(_ request: KubernetesRequest) -> KubernetesResponse {
         if request.query["dryRun"] == "All" {
             var trial = self
             var request = request
@@ -49,10 +49,10 @@ struct APIServer {
             return trial.answer(request)
         }
         do throws(Refusal) {
-            if let document = self.discover(request) { return KubernetesAnswer(status: 200, body: document.json()) }
+            if let document = self.discover(request) { return KubernetesResponse(status: 200, body: document.json()) }
             guard let route = Route(request.path, self.kinds) else { throw Refusal.unknownPath }
             let (status, document) = try self.handle(request, route)
-            return KubernetesAnswer(status: status, body: document.json())
+            return KubernetesResponse(status: status, body: document.json())
         } catch {
             return error.answer
         }

@@ -29,10 +29,10 @@ extension APIServer {
             if !Self.isReady(pod), letsSickGo { return }
             if healthy > needed { return }
         }
-        let wish = needed.map { "needs \($0) healthy pods and has \(healthy) currently" } ?? "found no controllers"
+        let request = needed.map { "needs \($0) healthy pods and has \(healthy) currently" } ?? "found no controllers"
         throw Refusal(
             429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.",
-            causes: [.init(reason: "DisruptionBudget", message: "The disruption budget \(budget.name) \(wish)")])
+            causes: [.init(reason: "DisruptionBudget", message: "The disruption budget \(budget.name) \(request)")])
     }
 
     private func selects(_ budget: Node, _ pod: Node) -> Bool {

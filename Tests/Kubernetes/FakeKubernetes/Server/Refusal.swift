@@ -72,8 +72,8 @@ struct Refusal: Error {
         return KubernetesError(code, self.message, reason: self.reason, retryAfter: self.retryAfter)
     }
 
-    var answer: KubernetesAnswer {
-        KubernetesAnswer(status: self.status, body: self.document.json(), retryAfter: self.retryAfter)
+    var answer: KubernetesResponse {
+        KubernetesResponse(status: self.status, body: self.document.json(), retryAfter: self.retryAfter)
     }
 }
 

@@ -109,11 +109,11 @@ private struct Desk: Sendable {
         }
         if !body.isEmpty { passed.body = .bytes(body) }
         do {
-            let answer = try await HTTPClient.shared.execute(passed, timeout: .seconds(60))
-            var headers = answer.headers
+            let response = try await HTTPClient.shared.execute(passed, timeout: .seconds(60))
+            var headers = response.headers
             for name in ["Connection", "Content-Length", "Transfer-Encoding"] { headers.remove(name: name) }
-            return HTTP1Response(answer.status, headers: headers) { writer in
-                for try await part in answer.body { try await writer.write(Array(buffer: part)) }
+            return HTTP1Response(response.status, headers: headers) { writer in
+                for try await part in response.body { try await writer.write(Array(buffer: part)) }
             }
         } catch {
             return Self.refusal(.serviceUnavailable, "ServiceUnavailable", "no endpoints available for the service: \(error)")

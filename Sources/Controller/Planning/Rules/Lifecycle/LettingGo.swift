@@ -5,7 +5,7 @@ extension DecisionBuilder {
     /// Ends the care for a cluster whose owner ordered that. Nothing is stopped, and all data stays: `deletionPolicy` is for
     /// clusters that are deleted.
     mutating func letGo() -> RuleResult? {
-        guard self.cluster.metadata.deletionTimestamp == nil, ReleaseOrder.isGiven(to: self.cluster.metadata) else {
+        guard self.cluster.metadata.deletionTimestamp == nil, ReleaseRequest.isGiven(to: self.cluster.metadata) else {
             return nil
         }
         if self.isInPods {

@@ -113,7 +113,7 @@ extension DecisionBuilder {
     mutating func updateMembers() -> RuleResult? {
         self.reportTakenOver()
         var due = self.view.listed.filter {
-            self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isOrderedToRestart($0)
+            self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isRestartRequested($0)
         }
         guard self.view.isQuorate, self.allowsRestarts, !due.isEmpty else { return nil }
         let changesEngine = self.changesEngine
@@ -128,7 +128,7 @@ extension DecisionBuilder {
         }
         let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnseen }
         // The others are a quorum without it, and a person may order just this because it hangs.
-        if sick.count == 1, sick[0].isRunning, !sick[0].isUnseen, self.isOrderedToRestart(sick[0]) {
+        if sick.count == 1, sick[0].isRunning, !sick[0].isUnseen, self.isRestartRequested(sick[0]) {
             return self.restart(sick[0])
         }
         guard sick.isEmpty else {
@@ -146,7 +146,7 @@ extension DecisionBuilder {
         let remedy = "a person sets spec.engine to the engine with the right data, and runs: quorate restart \(self.name)"
         if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
             // A requested restart goes ahead once the result is known: it is the way back, too.
-            due = turn == nil ? due.filter { self.isOrderedToRestart($0) } : []
+            due = turn == nil ? due.filter { self.isRestartRequested($0) } : []
             if due.isEmpty { return turn }
         }
         if changesEngine, case .notYet(let turn) = self.prepareDowngrade(for: what) { return turn }

@@ -7,7 +7,7 @@ internal import Runtimes
 
 /// The data that a restore begins with.
 struct RestoreChoice {
-    var question: TargetQuestion
+    var question: TargetQuery
     var resolved: ResolvedTarget
 
     /// For people.
@@ -20,8 +20,8 @@ struct RestoreChoice {
     }
 }
 
-/// The answer to what a restore begins with.
-enum RestoreAnswer {
+/// The data that a restore starts from, or why it is not known yet.
+enum RestoreChoiceResult {
     case known(RestoreChoice)
     /// This action finds it out.
     case ask(Action, why: String)
@@ -36,8 +36,8 @@ extension DecisionBuilder {
     /// Finds the data that a restore begins with, and the revision that its target means. The catalog of the backup store
     /// chooses the files, when the action is carried out.
     /// - Parameter restore: The request; nil for a cluster that is created from a backup.
-    func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreAnswer {
-        var question = TargetQuestion(
+    func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreChoiceResult {
+        var question = TargetQuery(
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
         question.allowsDamagedLog = source.allowsDamagedLog
@@ -64,7 +64,7 @@ extension DecisionBuilder {
     }
 
     /// An approved plan restores what it showed, even if there is a newer snapshot by now, or the key was deleted again.
-    private static func pin(_ question: inout TargetQuestion, to restore: EtcdRestore) {
+    private static func pin(_ question: inout TargetQuery, to restore: EtcdRestore) {
         guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return }
         if let artifact = shown.artifact, question.from == nil, question.target == .latest {
             question.snapshots.removeAll { $0.uri != artifact.uri }
@@ -76,7 +76,7 @@ extension DecisionBuilder {
         if hasGrown, shown.revision > 1 { question.target = .revision(shown.revision) }
     }
 
-    private func answer(to question: TargetQuestion, of restore: EtcdRestore?) -> RestoreAnswer {
+    private func answer(to question: TargetQuery, of restore: EtcdRestore?) -> RestoreChoiceResult {
         let action = Action.resolveTarget(question)
         let why =
             question.stagesData
@@ -117,7 +117,7 @@ extension DecisionBuilder {
     private var survivingData: [String] { self.dataInPlace + (self.restoration?.movedAside ?? []).map { "\($0)/data" } }
 
     /// Why a target cannot be reached, as far as that is known without reading any backup.
-    private func refusal(of question: TargetQuestion) -> String? {
+    private func refusal(of question: TargetQuery) -> String? {
         switch question.target {
         case .time(let time):
             if time > self.now { return "\(time.rfc3339) is in the future\(self.windowNote)" }

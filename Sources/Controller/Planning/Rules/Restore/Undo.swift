@@ -69,7 +69,7 @@ extension DecisionBuilder {
         guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
         let message = "Cancelled before any data was moved aside: the old members are started again."
         if var request {
-            request.status.reason = Orders.Refusal.withdrawn.rawValue
+            request.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
             self.write(request, .failed, message)
         }
         self.event("RecoveryCancelled", "\(name): \(message)")

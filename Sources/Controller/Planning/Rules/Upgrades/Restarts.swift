@@ -18,13 +18,13 @@ extension DecisionBuilder {
     }
 
     /// Whether a person ordered to restart the member, and it still runs as it did then.
-    func isOrderedToRestart(_ member: MemberView) -> Bool {
+    func isRestartRequested(_ member: MemberView) -> Bool {
         self.status.restart?.waiting[member.name] != nil
     }
 
     /// Takes up an order to restart members, once, and finds out who is still to be restarted.
-    mutating func followRestartOrder() {
-        guard let order = RestartOrder(self.cluster.metadata.annotations[RestartOrder.annotation]) else {
+    mutating func followRestartRequest() {
+        guard let order = RestartRequest(self.cluster.metadata.annotations[RestartRequest.annotation]) else {
             // Who removes the annotation takes back what was not done yet.
             self.status.restart?.waiting = [:]
             return
@@ -52,7 +52,7 @@ extension DecisionBuilder {
     }
 
     /// Notes which processes are to end. Those of an earlier order that still run stay among them.
-    private mutating func take(_ order: RestartOrder, _ restart: inout RestartStatus) {
+    private mutating func take(_ order: RestartRequest, _ restart: inout RestartStatus) {
         restart.refusal = nil
         // The members of a cluster that is being made are started anew in any case.
         guard self.status.clusterID != nil else { return }
@@ -63,7 +63,7 @@ extension DecisionBuilder {
                 "\(self.name) is paused, so no member is restarted. After quorate resume \(self.name), order it again."
         } else if !unknown.isEmpty {
             restart.refusal = "\(self.name) has no member \(unknown.joined(separator: ", ")), so no member is restarted."
-        } else if let time = order.time, time + Orders.patience < self.now {
+        } else if let time = order.time, time + OneTimeRequests.patience < self.now {
             // An earlier version may have carried it out, or forgotten that it was.
             restart.refusal =
                 "The order of \(time) had expired by \(self.now), when it was first seen, so no member is restarted. If it is "

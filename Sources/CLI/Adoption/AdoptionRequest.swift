@@ -4,8 +4,8 @@ internal import Platform
 package import Resources
 internal import Runtimes
 
-/// What a person asks `quorate adopt` for, and the spec that comes of it.
-package struct AdoptionWish: Sendable, Hashable {
+/// The arguments of `quorate adopt`, and the spec that they produce.
+package struct AdoptionRequest: Sendable, Hashable {
     /// Where new members go.
     package enum Place: Sendable, Hashable {
         /// Processes of the controller's machine, which others reach at this address.

@@ -1,6 +1,6 @@
-/// An order to end the care for a cluster, whose members run on: an annotation with the cluster's own uid, so that a copy of
-/// its object orders nothing.
-public enum ReleaseOrder {
+/// A request to stop managing a cluster and leave its members running. The annotation holds the cluster's uid, so it has no
+/// effect on a copy of the object.
+public enum ReleaseRequest {
     public static let annotation = "requests.quorate.dev/release"
 
     /// Whether an object has the order.

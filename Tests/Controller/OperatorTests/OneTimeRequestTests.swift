@@ -11,7 +11,7 @@ import Testing
 @testable import Planning
 
 @Suite("An order counts once, and has an end")
-struct OrderTests {
+struct OneTimeRequestTests {
     /// A cluster of one with a snapshot at revision 10, which is at revision 20 now.
     private static func play(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         var play = Play(replicas: 1) {

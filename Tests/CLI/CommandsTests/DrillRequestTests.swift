@@ -6,7 +6,7 @@ import Testing
 @testable import Commands
 @testable import Domain
 
-@Suite struct DrillOrderTests {
+@Suite struct DrillRequestTests {
     private static let cluster = "apiVersion: quorate.dev/v1alpha1\nkind: EtcdCluster\nmetadata: {name: orders}\nspec: {}\n"
     private static let drill = """
         ---
@@ -19,21 +19,21 @@ import Testing
 
     @Test func aFileWithAClusterNamesIt() throws {
         let file = try TemporaryFile(Self.cluster)
-        let order = try DrillOrder.read(words: ["scale-up", "quorum-loss"], files: [file.path])
+        let order = try DrillRequest.read(words: ["scale-up", "quorum-loss"], files: [file.path])
         #expect(order.spec.steps == [.scaleUp, .quorumLoss])
         #expect(order.cluster?.metadata.name == "orders")
     }
 
     @Test func aFileWithADrillHasItsSteps() throws {
         let file = try TemporaryFile(Self.cluster + Self.drill)
-        let order = try DrillOrder.read(words: [], files: [file.path])
+        let order = try DrillRequest.read(words: [], files: [file.path])
         #expect(order.spec.steps == [.leaderLoss] && order.spec.load.writes == 7 && order.cluster != nil)
-        let other = try DrillOrder.read(words: ["restore"], files: [file.path])
+        let other = try DrillRequest.read(words: ["restore"], files: [file.path])
         #expect(other.spec.steps == [.restore] && other.spec.load.writes == 7)
     }
 
     @Test func aNameAloneIsForTheController() throws {
-        let order = try DrillOrder.read(words: ["scale-up", "orders"], files: [])
+        let order = try DrillRequest.read(words: ["scale-up", "orders"], files: [])
         #expect(order.cluster == nil && order.spec.clusterRef == "orders")
     }
 
@@ -41,7 +41,7 @@ import Testing
         (["orders"], "name a scenario"), (["scale-up"], "name the cluster"), (["scaleup", "orders"], "not scenarios"),
     ])
     func whatIsMissingIsSaid(words: [String], message: String) {
-        let error = #expect(throws: CommandError.self) { try DrillOrder.read(words: words, files: []) }
+        let error = #expect(throws: CommandError.self) { try DrillRequest.read(words: words, files: []) }
         #expect(error?.message.contains(message) == true, "\(error?.message ?? "")")
         #expect(error?.status == .usage)
     }

@@ -1,8 +1,8 @@
 internal import Resources
 internal import YAML
 
-/// The response to a request.
-enum Answer: Sendable {
+/// The response to an API request.
+enum APIResponse: Sendable {
     /// - Parameter warning: What Kubernetes' clients print beside the answer.
     case json(Int, Node, warning: String? = nil)
     case text(Int, String, type: String = "text/plain; charset=utf-8")
@@ -15,9 +15,9 @@ enum Answer: Sendable {
     case log(MemberLogStream)
 }
 
-extension Answer {
+extension APIResponse {
     /// The answer with another warning beside it.
-    func warning(_ text: String?) -> Answer {
+    func warning(_ text: String?) -> APIResponse {
         guard let text, case .json(let code, let document, let warning) = self else { return self }
         return .json(code, document, warning: [warning, text].compactMap(\.self).joined(separator: "; "))
     }

@@ -2,22 +2,22 @@ internal import Domain
 public import Platform
 internal import YAML
 
-/// An object that asks for something to be done once: a snapshot or a restore. An order that has not begun when it ends is
-/// never carried out; one that has begun goes on.
-public protocol Order: Resource {
+/// A resource that requests a snapshot or a restore once. If it expires before it starts, it is never carried out; once
+/// started, it continues.
+public protocol OneTimeRequest: Resource {
     /// When it ends, if its owner said so.
     var chosenEnd: Timestamp? { get }
     /// When it was given last: asked for, shown to be approved, or approved. Nil for what was never stored.
     var standardEnd: Timestamp? { get }
 }
 
-extension Order {
+extension OneTimeRequest {
     /// When it ends, unless it has begun; nil where nobody knows when it was given.
     public var end: Timestamp? { self.chosenEnd ?? self.standardEnd }
 }
 
-/// What orders have in common.
-public enum Orders {
+/// Constants and rules shared by snapshot and restore requests.
+public enum OneTimeRequests {
     /// How long an order stands where nobody said.
     public static let patience: Duration = .seconds(600)
 
@@ -56,11 +56,11 @@ public enum Orders {
     }
 }
 
-extension EtcdSnapshot: Order {
+extension EtcdSnapshot: OneTimeRequest {
     public var chosenEnd: Timestamp? { self.spec.expires }
     /// A scheduled one stands until it is taken: nobody would ask again.
     public var standardEnd: Timestamp? {
-        self.isScheduled ? nil : self.metadata.creationTimestamp.map { $0 + Orders.patience }
+        self.isScheduled ? nil : self.metadata.creationTimestamp.map { $0 + OneTimeRequests.patience }
     }
 
     /// Whether the controller asked for it by the cluster's schedule.
@@ -69,10 +69,10 @@ extension EtcdSnapshot: Order {
     public static let scheduleLabel = "quorate.dev/schedule"
 }
 
-extension EtcdRestore: Order {
+extension EtcdRestore: OneTimeRequest {
     public var chosenEnd: Timestamp? { self.spec.expires }
     public var standardEnd: Timestamp? {
-        self.status.expires ?? self.metadata.creationTimestamp.map { $0 + Orders.patience }
+        self.status.expires ?? self.metadata.creationTimestamp.map { $0 + OneTimeRequests.patience }
     }
 
     /// The name of the restore that the controller asks for itself after a loss of quorum.

@@ -2,8 +2,8 @@ internal import Domain
 internal import Drills
 internal import Resources
 
-/// What a person asked for on the command line: which steps, and of which cluster.
-struct DrillOrder: Sendable {
+/// The cluster and the steps of a drill, from the command line.
+struct DrillRequest: Sendable {
     var spec: EtcdDrillSpec
     /// The cluster's spec, where a file has it; else a controller is asked.
     var cluster: EtcdCluster?
@@ -11,7 +11,7 @@ struct DrillOrder: Sendable {
     /// - Parameters:
     ///   - words: Scenarios, and at most one name of a cluster.
     ///   - files: With specs of clusters and at most one drill.
-    static func read(words: [String], files: [String]) throws(CommandError) -> DrillOrder {
+    static func read(words: [String], files: [String]) throws(CommandError) -> DrillRequest {
         let read = ManifestFiles.read(files)
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         let steps = words.compactMap { DrillScenario(rawValue: $0) }
@@ -46,6 +46,6 @@ struct DrillOrder: Sendable {
             let found = clusters.map(\.metadata.name).joined(separator: ", ")
             throw CommandError(.usage, "the files have no cluster \"\(name)\", but \(found); is \"\(name)\" a scenario? --list")
         }
-        return DrillOrder(spec: spec, cluster: cluster)
+        return DrillRequest(spec: spec, cluster: cluster)
     }
 }

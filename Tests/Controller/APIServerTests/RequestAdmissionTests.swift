@@ -8,7 +8,7 @@ import Testing
 @testable import APIServer
 
 @Suite("Orders are refused where they are given, if they cannot be carried out")
-struct OrderAdmissionTests {
+struct RequestAdmissionTests {
     private static let restores = "/apis/quorate.dev/v1alpha1/namespaces/default/etcdrestores"
     private static let merge = "application/merge-patch+json"
 

@@ -4,8 +4,8 @@ internal import Platform
 internal import Resources
 internal import UnixSignals
 
-/// An order that a command waits for, and takes back where the person at it presses Ctrl-C before it has begun.
-protocol WithdrawableOrder: NamedObject, Order {
+/// A request that a command waits for, and cancels on Ctrl-C if it has not started.
+protocol CancellableRequest: NamedObject, OneTimeRequest {
     /// Nothing was done for it yet but reading.
     var awaitsBeginning: Bool { get }
     /// Whether it succeeded or failed.
@@ -13,31 +13,31 @@ protocol WithdrawableOrder: NamedObject, Order {
     mutating func withdraw(_ message: String, at time: Timestamp)
 }
 
-extension EtcdSnapshot: WithdrawableOrder {
+extension EtcdSnapshot: CancellableRequest {
     var awaitsBeginning: Bool { self.status.phase == .pending }
     var isOver: Bool { self.status.phase == .succeeded || self.status.phase == .failed }
 
     mutating func withdraw(_ message: String, at time: Timestamp) {
         self.status.phase = .failed
         self.status.completedAt = time
-        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
         self.status.message = message
     }
 }
 
-extension EtcdRestore: WithdrawableOrder {
+extension EtcdRestore: CancellableRequest {
     var awaitsBeginning: Bool { [.pending, .awaitingApproval, .verifying].contains(self.status.phase) }
 
     mutating func withdraw(_ message: String, at time: Timestamp) {
         self.status.phase = .failed
         self.status.completedAt = time
-        self.status.reason = Orders.Refusal.withdrawn.rawValue
+        self.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
         self.status.message = message
     }
 }
 
-/// What Ctrl-C means to a command that waits for an order.
-enum Withdrawal {
+/// Handles Ctrl-C for a command that waits for a request.
+enum RequestCancellation {
     /// Runs `body`. On Ctrl-C or SIGTERM cancels it and waits for its end, since it has an order to take back; a second one
     /// ends the command at once.
     static func onSignal(_ body: @escaping @Sendable () async throws -> Void) async throws {
@@ -63,7 +63,7 @@ enum Withdrawal {
     ///   - isOwn: Whether this command gave the order. Another's is left alone.
     ///   - follow: Waits for the end.
     /// - Throws: What `follow` throws; where it was broken off, what became of the order.
-    static func guarding<Object: WithdrawableOrder, Result>(
+    static func guarding<Object: CancellableRequest, Result>(
         _ order: Object, isOwn: Bool = true, in context: Context, _ follow: () async throws -> Result
     ) async throws -> Result {
         do {
@@ -76,7 +76,7 @@ enum Withdrawal {
     }
 
     /// Takes an order back unless it has begun, and says which it was.
-    static func withdraw<Object: WithdrawableOrder>(_ order: Object, in context: Context) async -> CommandError {
+    static func withdraw<Object: CancellableRequest>(_ order: Object, in context: Context) async -> CommandError {
         let name = order.reference
         do {
             while true {

@@ -2,9 +2,8 @@ internal import Platform
 internal import Rendering
 internal import Resources
 
-/// What a person means who approves a restore without naming a plan: often an order that was given already, or a plan on the
-/// screen. Nothing is done that was not asked for in so many words.
-enum RestoreWish: Hashable {
+/// Finds the restore that a user means who approves without naming a plan, such as a pending request or the plan just shown.
+enum RestoreIntent: Hashable {
     /// This plan, which asks for the same and was shown last.
     case plan(EtcdRestore)
     /// This order, which is under way.
@@ -34,7 +33,7 @@ enum RestoreWish: Hashable {
     static func read(
         _ source: RestoreSource, ago: TimeSpan? = nil, of cluster: EtcdCluster, restores: [EtcdRestore],
         snapshots: [EtcdSnapshot], now: Timestamp
-    ) -> RestoreWish {
+    ) -> RestoreIntent {
         let name = cluster.metadata.name
         // "restore orders --approve" says nothing of what is meant.
         let isPlain = source == RestoreSource()
@@ -50,7 +49,7 @@ enum RestoreWish: Hashable {
                 if isSame { return .plan(restore) }
                 if isPlain { return .unclear(restore) }
             case (false, true):
-                let isExpired = restore.status.reason == Orders.Refusal.expired.rawValue
+                let isExpired = restore.status.reason == OneTimeRequests.Refusal.expired.rawValue
                 guard isPlain && isExpired || last != nil && restore.status.report != nil,
                     now - (restore.metadata.creationTimestamp ?? now) < Self.attention
                 else { continue }
@@ -96,7 +95,7 @@ enum RestoreWish: Hashable {
 extension EtcdRestore {
     /// See ``RestoreWish/agoAnnotation``.
     var ago: TimeSpan? {
-        get { self.metadata.annotations[RestoreWish.agoAnnotation].flatMap { TimeSpan(argument: $0) } }
-        set { self.metadata.annotations[RestoreWish.agoAnnotation] = newValue?.description }
+        get { self.metadata.annotations[RestoreIntent.agoAnnotation].flatMap { TimeSpan(argument: $0) } }
+        set { self.metadata.annotations[RestoreIntent.agoAnnotation] = newValue?.description }
     }
 }

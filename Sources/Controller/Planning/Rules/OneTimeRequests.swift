@@ -14,7 +14,7 @@ extension DecisionBuilder {
     }
 
     /// Ends the orders that can no longer be carried out, each with the reason.
-    mutating func endOrders() {
+    mutating func expireRequests() {
         for snapshot in self.input.requests.snapshots {
             guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
             var snapshot = snapshot
@@ -30,7 +30,7 @@ extension DecisionBuilder {
         }
     }
 
-    mutating func refuse(_ restore: EtcdRestore, _ refusal: Orders.Refusal, _ message: String) {
+    mutating func refuse(_ restore: EtcdRestore, _ refusal: OneTimeRequests.Refusal, _ message: String) {
         var restore = restore
         restore.status.phase = .failed
         restore.status.completedAt = self.now
@@ -44,7 +44,7 @@ extension DecisionBuilder {
 
     // MARK: Snapshots
 
-    private func refusal(of snapshot: EtcdSnapshot) -> (Orders.Refusal, String)? {
+    private func refusal(of snapshot: EtcdSnapshot) -> (OneTimeRequests.Refusal, String)? {
         let name = snapshot.metadata.name
         // It was taken, and is only not reported yet.
         if self.input.observed.snapshots?.snapshots.contains(where: { $0.name == name }) ?? false { return nil }
@@ -65,7 +65,7 @@ extension DecisionBuilder {
 
     // MARK: Restores
 
-    private func refusal(of restore: EtcdRestore) -> (Orders.Refusal, String)? {
+    private func refusal(of restore: EtcdRestore) -> (OneTimeRequests.Refusal, String)? {
         if self.cluster.metadata.deletionTimestamp != nil {
             return (.deleted, "\(self.name) was deleted before the restore was done.")
         }
