@@ -10,7 +10,7 @@ struct Load {
 
 /// One row of a table: the same load on our members and on etcd's, in turns.
 struct Comparison {
-    private struct Figures {
+    private struct Stats {
         var rates: [Double] = []
         var tails: [Double] = []
         var costs: [Double] = []
@@ -34,7 +34,7 @@ struct Comparison {
         ]
     }
 
-    private var figures: [EtcdServer.Engine: Figures] = [:]
+    private var figures: [EtcdServer.Engine: Stats] = [:]
 
     /// Puts a load on each server, round by round.
     static func row(
@@ -55,7 +55,7 @@ struct Comparison {
         server.forgetPeak()
         let before = server.cpuSeconds
         let load = try await load()
-        var figures = self.figures[server.engine] ?? Figures()
+        var figures = self.figures[server.engine] ?? Stats()
         figures.costs.append((server.cpuSeconds - before) / Double(count ?? load.latencies.count))
         figures.rates.append(load.rate)
         figures.tails.append(load.latencies.quantile(0.99))
@@ -64,7 +64,7 @@ struct Comparison {
     }
 
     func row(_ title: String) -> [String] {
-        let (ours, theirs) = (self.figures[.quorate] ?? Figures(), self.figures[.etcd] ?? Figures())
+        let (ours, theirs) = (self.figures[.quorate] ?? Stats(), self.figures[.etcd] ?? Stats())
         let rate = (ours.rates.median / theirs.rates.median).formatted(1) + "x"
         let cost = (ours.costs.median / theirs.costs.median).formatted(2) + "x"
         FileHandle.standardError.write(Data("measured \(title): \(rate) the rate, \(cost) the CPU\n".utf8))

@@ -39,15 +39,15 @@ enum MillionBenchmark: Benchmark {
     private static func measure(_ settings: Settings, _ engine: EtcdServer.Engine) async throws -> Figure {
         let server = try await EtcdServer(settings, engine: engine)
         try await server.fill(keys: self.keys, value: 256)
-        var figure = Figure(filled: server.residentMegabytes)
+        var metric = Figure(filled: server.residentMegabytes)
         for _ in 0..<settings.rounds {
             server.end()
             let start = ContinuousClock.now
             try await server.start()
-            figure.restart.append((ContinuousClock.now - start).seconds)
+            metric.restart.append((ContinuousClock.now - start).seconds)
         }
-        figure.restarted = server.residentMegabytes
+        metric.restarted = server.residentMegabytes
         await server.stop()
-        return figure
+        return metric
     }
 }

@@ -40,11 +40,11 @@ enum PutBenchmark: Benchmark {
             title: "Durable puts per second, 256-byte values, one member",
             columns: ["writers", "embedded/s", "p50 ms", "p99 ms", "etcd 3.5/s", "ratio"])
         for count in settings.writers {
-            let figure = mine[count, default: Figure()]
-            let (rate, other) = (figure.rates.median, theirs[count, default: [:]].values.map(\.median).max() ?? 0)
+            let metric = mine[count, default: Figure()]
+            let (rate, other) = (metric.rates.median, theirs[count, default: [:]].values.map(\.median).max() ?? 0)
             table.rows.append([
-                "\(count)", rate.formatted(0), figure.latencies.quantile(0.5).milliseconds,
-                figure.latencies.quantile(0.99).milliseconds, other.formatted(0), (rate / other).formatted(1),
+                "\(count)", rate.formatted(0), metric.latencies.quantile(0.5).milliseconds,
+                metric.latencies.quantile(0.99).milliseconds, other.formatted(0), (rate / other).formatted(1),
             ])
         }
         table.notes = [
@@ -59,7 +59,7 @@ enum PutBenchmark: Benchmark {
         [1, 4, 16].filter { writers % $0 == 0 && ($0 == 1 || writers >= 4 * $0) }
     }
 
-    private static func measure(_ writers: Int, _ settings: Settings, into figure: inout Figure) async throws {
+    private static func measure(_ writers: Int, _ settings: Settings, into metric: inout Figure) async throws {
         let directory = settings.directory + "/embedded"
         try? FileManager.default.removeItem(atPath: directory)
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -74,8 +74,8 @@ enum PutBenchmark: Benchmark {
             for try await latencies in group { all += latencies }
             return all
         }
-        figure.rates.append(Double(latencies.count) / (ContinuousClock.now - start).seconds)
-        figure.latencies += latencies
+        metric.rates.append(Double(latencies.count) / (ContinuousClock.now - start).seconds)
+        metric.latencies += latencies
         try await store.close()
         try FileManager.default.removeItem(atPath: directory)
     }

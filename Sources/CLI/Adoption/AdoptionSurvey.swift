@@ -156,7 +156,7 @@ package struct AdoptionSurvey: Sendable {
     }
 
     static func quota(in metrics: String) -> Int64? {
-        let quota = MemberFigures(metrics: Array(metrics.utf8), at: Timestamp(nanoseconds: 0)).quotaBytes
+        let quota = MemberMetrics(metrics: Array(metrics.utf8), at: Timestamp(nanoseconds: 0)).quotaBytes
         return quota.flatMap { $0 > 0 ? Int64($0) : nil }
     }
 

@@ -18,7 +18,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What was moved aside of its members; nil when that is not known.
     public var removed: RemovedListing?
     /// See ``RuntimeReader/volumes(of:)``.
-    public var volumes: VolumeSight?
+    public var volumes: VolumeObservation?
     /// Every running member, sorted by name, with its answer.
     public var probes: [MemberProbe] = []
     /// The member list as the leader gave it; nil when there is no leader or it did not answer.
@@ -63,7 +63,7 @@ public struct ObservedCluster: Sendable, Hashable {
     public var storeTrouble: StoreTrouble?
     /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
     /// their time tells how old they are.
-    public var figures: [String: MemberFigures] = [:]
+    public var metrics: [String: MemberMetrics] = [:]
 
     public init() {}
 }

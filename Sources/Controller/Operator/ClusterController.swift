@@ -15,7 +15,7 @@ public final class ClusterController: Sendable {
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
     private let metrics: ControllerMetrics
-    private let clusterMetrics: ClusterFigures
+    private let clusterMetrics: ClusterMetricsSource
     private let log: Logger
     /// While it leads.
     private let copies = Mutex<Copies?>(nil)
@@ -36,7 +36,7 @@ public final class ClusterController: Sendable {
         self.baseDirectory = baseDirectory
         self.zones = zones
         self.metrics = metrics
-        let clusterMetrics = ClusterFigures(clock: clock)
+        let clusterMetrics = ClusterMetricsSource(clock: clock)
         self.clusterMetrics = clusterMetrics
         metrics.registry.add { clusterMetrics.read() }
         self.log = log

@@ -58,7 +58,7 @@ public final class ClusterReconciler: Sendable {
     /// - Returns: When to reconcile again; nil when the cluster is gone, or only others' finalizers hold its object.
     /// - Throws: The store's error when it could not be read or written. Reconcile again then.
     public func reconcile(
-        _ namespace: String, _ name: String, onStatus: (EtcdCluster, [String: FigureHistory]) -> Void = { _, _ in }
+        _ namespace: String, _ name: String, onStatus: (EtcdCluster, [String: MetricsHistory]) -> Void = { _, _ in }
     ) async throws -> Duration? {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
         guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
@@ -88,7 +88,7 @@ public final class ClusterReconciler: Sendable {
                 zones: cluster.spec.zones(self.zones)))
         self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
-        onStatus(cluster, decision.memory.figures)
+        onStatus(cluster, decision.memory.metrics)
         do {
             try await self.end(others, "it was given for an earlier cluster of this name")
             return try await self.carryOut(decision, on: stored)

@@ -9,7 +9,7 @@ extension ClusterReconciler {
         _ old: EtcdClusterStatus, _ new: EtcdClusterStatus, _ last: Timestamp?, _ now: Timestamp
     ) -> Bool {
         if old == new { return false }
-        if old.withoutFigures != new.withoutFigures { return true }
+        if old.withoutMeasurements != new.withoutMeasurements { return true }
         let isNews = old.messages != new.messages
         let isBusy = new.operation != nil || !new.jobs.isEmpty
         let pause: Duration =
@@ -33,7 +33,7 @@ extension EtcdClusterStatus {
     }
 
     /// The status without what moves by itself: revisions, indexes, sizes, wording.
-    public var withoutFigures: EtcdClusterStatus {
+    public var withoutMeasurements: EtcdClusterStatus {
         var status = self
         status.revision = 0
         status.operation?.details[progressDetail] = nil

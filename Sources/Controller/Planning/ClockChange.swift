@@ -18,7 +18,7 @@ extension ClusterMemory {
             self.failures[key]?.last += jump
         }
         for member in self.defragmented.keys { self.defragmented[member]? += jump }
-        for member in self.figures.keys { self.figures[member]?.shift(by: jump) }
+        for member in self.metrics.keys { self.metrics[member]?.shift(by: jump) }
         self.compaction?.time += jump
         self.troublesSince? += jump
         self.shrinkage?.since += jump

@@ -49,9 +49,9 @@ public struct ClusterMemory: Sendable, Hashable {
     /// Members whose processes ended, until it is known how.
     public var vanished: Set<String> = []
     /// Whether it was told of members that their machines or pods do not answer. The status is written too seldom for that.
-    public var toldUnseen: [String: Bool] = [:]
+    public var reportedUnreachable: [String: Bool] = [:]
     /// By the member's name, of those that are in the cluster.
-    public var figures: [String: FigureHistory] = [:]
+    public var metrics: [String: MetricsHistory] = [:]
     /// When the uptime began by the clock as it was last seen. See ``follow(now:uptime:)``.
     var clockOrigin: Timestamp?
 

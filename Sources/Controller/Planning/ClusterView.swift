@@ -43,7 +43,7 @@ struct MemberView: Hashable {
 
     var isRunning: Bool { self.process?.pid != nil }
     /// Its machine does not answer: nothing can be done there, and nothing follows from what is not seen.
-    var isUnseen: Bool { self.process?.isUnseen ?? false }
+    var isUnreachable: Bool { self.process?.isUnreachable ?? false }
     var endpoint: String? { self.process?.place.clientURL ?? self.adopted.flatMap { $0.endpoint.isEmpty ? nil : $0.endpoint } }
     var isLearner: Bool { self.entry?.isLearner ?? (self.response?.isLearner ?? (self.previous?.state == .learner)) }
     /// It answers and follows a leader.
@@ -90,7 +90,7 @@ struct ClusterView {
                 probe?.status?.isStranger(at: known, of: input.cluster.status.clusterID, observed.membership) ?? false
             let response = isStranger ? nil : probe?.status
             let entry = observed.membership?.entry(of: place, response: response, previous: known)
-            if process.isUnseen, entry == nil, input.leavesAlone(place.name) {
+            if process.isUnreachable, entry == nil, input.leavesAlone(place.name) {
                 self.abandoned.append(place.name)
                 continue
             }

@@ -2,7 +2,7 @@
 /// `quorate plan`, and in a simulation.
 public func decide(_ input: DecisionInput) -> Decision {
     var builder = DecisionBuilder(input)
-    builder.followFigures()
+    builder.recordMetrics()
     builder.followTroubles()
     builder.measureArchive()
     builder.completeGrownRestores()
@@ -46,7 +46,7 @@ private let availabilityRules: [Rule] = [
     // A person who pauses a cluster wants it left alone, whatever its state.
     { $0.pause() },
     // What cannot be seen is not acted on.
-    { $0.waitForSight() },
+    { $0.waitForObservation() },
     // The old members are gone once a restore has begun: only its end brings the cluster back.
     { $0.continueRestore() },
     // A restore replaces every member, so that nothing done to them before it would last.

@@ -66,9 +66,9 @@ package struct DecisionBuilder {
         self.operation = self.status.operation.flatMap { Operation($0) }
         // What is missing while people work on a paused cluster is not held against it afterwards.
         let isWatched = input.observed.runtimeFailure == nil && !input.cluster.spec.paused
-        let unseen = input.observed.processes.filter(\.isUnseen).map(\.place.name)
+        let unreachable = input.observed.processes.filter(\.isUnreachable).map(\.place.name)
         self.memory.absences.observe(
-            isWatched ? self.view : nil, unseen: unseen, busy: input.jobs.defragmentingMember, self.memory.restarts,
+            isWatched ? self.view : nil, unreachable: unreachable, busy: input.jobs.defragmentingMember, self.memory.restarts,
             now: input.now)
         self.memory.revision = max(self.memory.revision, self.view.revision)
         self.status.revision = max(self.status.revision, self.memory.revision)

@@ -9,7 +9,7 @@ extension Metric {
 
     /// Made of what members themselves measure. Names end as etcd's do, where it has the metric.
     public static let ofMembers: [Metric] = [
-        .figuresTime, .logSyncs, .backendCommits, .roundTrips, .leaderChanges, .lateHeartbeats, .failedProposals,
+        .metricsTime, .logSyncs, .backendCommits, .roundTrips, .leaderChanges, .lateHeartbeats, .failedProposals,
         .pendingProposals, .slowApplies, .slowReads, .quota, .logSize, .volumeFree, .volumeSize, .cpuTime, .residentMemory,
     ]
 
@@ -69,7 +69,7 @@ extension Metric {
 
     // MARK: Members' own figures
 
-    public static let figuresTime = Metric(
+    public static let metricsTime = Metric(
         "quorate_member_figures_timestamp_seconds", .gauge, labels: Self.member, "When the member last gave its figures.")
     public static let logSyncs = Metric(
         "quorate_member_wal_fsync_duration_seconds", .histogram, labels: Self.member,

@@ -39,7 +39,7 @@ public struct KubernetesLease: Sendable {
         _ lead: @escaping @Sendable (_ term: Int64, _ isHeld: @escaping @Sendable () -> Bool) async -> Void
     ) async {
         var record = LeaseRecord(namespace: self.namespace, name: self.name, identity: self.identity)
-        var lastWords = ""
+        var lastOutput = ""
         var lastVersion: String?
         while !Task.isCancelled {
             do throws(KubernetesError) {
@@ -53,12 +53,12 @@ public struct KubernetesLease: Sendable {
                 } else if let lastVersion, lastVersion != version {
                     await onOtherLeader()
                 }
-                lastWords = ""
+                lastOutput = ""
             } catch {
                 // That another was faster is no fault.
                 let isFault = error.code != .conflict && error.code != .alreadyExists
-                if isFault, error.message != lastWords { self.log("lease \(self.name): \(error)") }
-                if isFault { lastWords = error.message }
+                if isFault, error.message != lastOutput { self.log("lease \(self.name): \(error)") }
+                if isFault { lastOutput = error.message }
             }
             if !Task.isCancelled { try? await self.clock.sleep(for: LeaseRecord.pause) }
         }

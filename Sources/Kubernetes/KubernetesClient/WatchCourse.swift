@@ -13,7 +13,7 @@ struct WatchCourse: Sendable {
     private var failure: KubernetesError?
     private var hasEvents = false
     private var failures = 0
-    private var lastWords = ""
+    private var lastOutput = ""
 
     init(kind: KubernetesKind, seed: UInt64) {
         self.kind = kind
@@ -93,8 +93,8 @@ struct WatchCourse: Sendable {
         if failure.code == .notFound || !isSilence && self.failures >= 3 { self.version = nil }
         let pause = min(Duration.milliseconds(800 << min(self.failures - 1, 6)), .seconds(30))
         let jitter = Double.random(in: 0.5...1, using: &self.random)
-        let words = failure.message == self.lastWords && self.failures > 1 ? nil : failure.message
-        self.lastWords = failure.message
+        let words = failure.message == self.lastOutput && self.failures > 1 ? nil : failure.message
+        self.lastOutput = failure.message
         return (max(pause * jitter, failure.retryAfter ?? .zero), words)
     }
 }

@@ -63,7 +63,7 @@ public struct ChosenRuntime: Runtime {
         await (try? self.runtime(of: cluster))?.removed(of: cluster)
     }
 
-    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? {
+    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeObservation? {
         await (try? self.runtime(of: cluster))?.volumes(of: cluster)
     }
 

@@ -47,7 +47,7 @@ struct MemberLog: Sendable {
     }
 
     /// The last errors of the last run, and its last lines that are no log lines, such as a panic.
-    func lastWords(count: Int = 3) throws(DiskError) -> [String] {
+    func lastOutput(count: Int = 3) throws(DiskError) -> [String] {
         guard let info = try self.disk.stat(self.path) else { return [] }
         // A fatal error of Go is followed by the stacks of all goroutines.
         let window: Int64 = 256 << 10

@@ -179,7 +179,7 @@ public actor ProcessRuntime: Runtime {
         let data = try directory.dataState(ran: record.ran, on: self.disk)
         var member = MemberProcess(
             place: record.place(in: directory), pid: process?.pid, startedAt: process.map { self.table.startTime(of: $0) },
-            data: data, lastWords: process == nil && !record.stopped ? self.lastWords(of: directory) : nil,
+            data: data, lastOutput: process == nil && !record.stopped ? self.lastOutput(of: directory) : nil,
             tuning: process.flatMap { self.table.tuning(of: $0) }, engine: process?.engine,
             // The origin of lost data no longer matters.
             origin: data == .present ? record.originReport : nil, security: record.security,
@@ -214,8 +214,8 @@ public actor ProcessRuntime: Runtime {
     }
 
     /// How it ended, when that is known, and what its log says of it. Nil when it never started.
-    private func lastWords(of directory: MemberDirectory) -> String? {
-        let words = (try? self.log(of: directory).lastWords()) ?? []
+    private func lastOutput(of directory: MemberDirectory) -> String? {
+        let words = (try? self.log(of: directory).lastOutput()) ?? []
         let all = [self.endings[directory.data]?.description].compactMap { $0 } + words
         return all.isEmpty ? nil : all.joined(separator: "; ")
     }
@@ -339,7 +339,7 @@ public actor ProcessRuntime: Runtime {
             let member = try self.inspect(directory, record, process)
             try self.note(member.data, record, in: directory)
             guard process != nil else {
-                throw RuntimeError(.startFailed, "\(record.name) ended at once: \(member.lastWords ?? "it was stopped")")
+                throw RuntimeError(.startFailed, "\(record.name) ended at once: \(member.lastOutput ?? "it was stopped")")
             }
             if !hadData && member.data == .present || self.clock.uptime() >= deadline { return member }
             try await self.pause(.milliseconds(10))

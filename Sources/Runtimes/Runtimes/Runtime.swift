@@ -32,7 +32,7 @@ public protocol RuntimeReader: Sendable {
     func removed(of cluster: RuntimeConfiguration) async -> RemovedListing?
 
     /// What is known of the volumes that members' data is on; nil where it is on directories, or not known.
-    func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight?
+    func volumes(of cluster: RuntimeConfiguration) async -> VolumeObservation?
 
     /// What is kept beside the members of any cluster, in directories that the machine knows of or that are named here.
     func records(below directories: [String]) async throws(RuntimeError) -> [KeptRecord]
@@ -117,7 +117,7 @@ extension RuntimeReader {
     public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
     public func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     public func hosts(for cluster: RuntimeConfiguration) async -> [Host] { [] }
-    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? { nil }
+    public func volumes(of cluster: RuntimeConfiguration) async -> VolumeObservation? { nil }
     public func records(below directories: [String]) async throws(RuntimeError) -> [KeptRecord] { [] }
     public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] { [] }
 }
@@ -253,7 +253,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var startedAt: Timestamp?
     public var data: DataState
     /// The words of the last lines of its log, when it ended by itself.
-    public var lastWords: String?
+    public var lastOutput: String?
     /// How it ended by itself; nil when it runs, was stopped or never ran, and for a moment until that is known.
     public var ending: MemberEnding?
     /// The options on its command line; nil when it does not run or they cannot be read.
@@ -272,7 +272,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     /// What the controller issued to it.
     public var certificates: MemberCertificates.Mark?
     /// Whether its machine does not answer. Then all of this is as it was last seen.
-    public var isUnseen = false
+    public var isUnreachable = false
     /// Whether it runs as somebody else started it, before it was taken over: a restart makes it run as the others do. Nil
     /// where it does not run, and from agents of earlier versions.
     public var isTakenOver: Bool?
@@ -289,12 +289,12 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     private enum CodingKeys: String, CodingKey {
         case place, pid, startedAt, data, ending, tuning, engine, lastTuning, lastEngine, installed, origin, security
         case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space
-        case lastWords = "lastWords"
-        case isUnseen = "isUnseen"
+        case lastOutput = "lastWords"
+        case isUnreachable = "isUnseen"
     }
 
     public init(
-        place: MemberLocation, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String? = nil,
+        place: MemberLocation, pid: Int32?, startedAt: Timestamp?, data: DataState, lastOutput: String? = nil,
         tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil,
         certificates: MemberCertificates.Mark? = nil
     ) {
@@ -302,7 +302,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
         self.pid = pid
         self.startedAt = startedAt
         self.data = data
-        self.lastWords = lastWords
+        self.lastOutput = lastOutput
         self.tuning = tuning
         self.engine = engine
         self.origin = origin

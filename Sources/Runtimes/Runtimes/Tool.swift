@@ -9,7 +9,7 @@ struct ToolResult: Sendable {
     var output: String
 
     /// The last lines of the output.
-    var lastWords: String {
+    var lastOutput: String {
         self.output.split(separator: "\n").suffix(3).joined(separator: "; ")
     }
 }

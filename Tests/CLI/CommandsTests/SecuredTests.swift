@@ -125,10 +125,10 @@ struct SecuredTests {
         defer { etcd.kill() }
         try await etcd.etcdctl("user", "add", "root:secret")
         try await etcd.etcdctl("auth", "enable")
-        func figures(_ url: String, _ files: TLSFiles?) async throws -> MemberFigures? {
+        func figures(_ url: String, _ files: TLSFiles?) async throws -> MemberMetrics? {
             let shown = try files.map { try ClientIdentity($0) { _ in }.credentials }
-            let text = await MemberMetrics().metrics(at: url, as: shown)
-            return text.map { MemberFigures(metrics: $0, at: Timestamp(seconds: 1)) }
+            let text = await HTTPMetricsReader().metrics(at: url, as: shown)
+            return text.map { MemberMetrics(metrics: $0, at: Timestamp(seconds: 1)) }
         }
         for found in [try await figures(url, self.own.client("ann")), try await figures(etcd.clientURL, nil)] {
             let figures = try #require(found)

@@ -32,7 +32,7 @@ private final class ModelHands: ActionExecutor {
 @Suite("The controller while it leads", .timeLimit(.minutes(10)))
 struct ControllerTests {
     @Test("With a cluster go its figures: the next of its name begins anew")
-    func figures() async throws {
+    func metrics() async throws {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let (objects, clock, registry) = (ObjectStore(store), SystemClock(), MetricsRegistry())
         var spec = EtcdClusterSpec()

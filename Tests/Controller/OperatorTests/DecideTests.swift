@@ -399,8 +399,8 @@ struct DecideTests {
         let earliest = min(snapshots.first?.labels.takenAt ?? opened, latest)
         #expect(whole.recoveryWindow == RecoveryWindow(earliest: earliest, latest: latest))
         // A controller that was just started has not looked yet: it does not go on telling what another saw.
-        let unseen = decide(play.input).status.backup
-        #expect(unseen.archiveLag == nil && unseen.recoveryWindow == whole.recoveryWindow)
+        let unreachable = decide(play.input).status.backup
+        #expect(unreachable.archiveLag == nil && unreachable.recoveryWindow == whole.recoveryWindow)
         // It begins in the midst of the log, and no snapshot is there from which it could go on.
         #expect(turn(base: commit + 1, position: commit + 1).status.backup.recoveryWindow == nil)
 

@@ -61,13 +61,13 @@ import Testing
             $0.deletionPolicy = .snapshotThenDelete
             $0.backup = BackupSpec()
         }
-        var sight = VolumeSight()
-        sight.controllerMounts = Mounts(["": !isDurable, ClusterPaths(play.cluster).backups.path: isDurable])
+        var observation = VolumeObservation()
+        observation.controllerMounts = Mounts(["": !isDurable, ClusterPaths(play.cluster).backups.path: isDurable])
         var input = play.input
-        input.observed.volumes = sight
+        input.observed.volumes = observation
         let backup = decide(input).status.conditions.first { $0.type == "BackupReady" }
         #expect((backup?.reason == "EphemeralStore") == !isDurable)
-        let actions = Self.delete(&play) { $0.observed.volumes = sight }
+        let actions = Self.delete(&play) { $0.observed.volumes = observation }
         #expect(actions == (isDurable ? ["TakeSnapshot", "Stop", "DeleteData", "Forget"] : ["Stop", "Forget"]))
     }
 

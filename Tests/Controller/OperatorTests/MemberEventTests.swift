@@ -15,7 +15,7 @@ struct MemberEventTests {
     private static func decideAfterEnd(_ play: Play, _ ending: MemberEnding?, _ words: String?) -> Decision {
         var input = play.input
         for index in input.observed.processes.indices where input.observed.processes[index].place.name == "orders-2" {
-            (input.observed.processes[index].ending, input.observed.processes[index].lastWords) = (ending, words)
+            (input.observed.processes[index].ending, input.observed.processes[index].lastOutput) = (ending, words)
         }
         return decide(input)
     }

@@ -30,19 +30,19 @@ struct TroubleKindTests {
 
     /// Figures every 15 seconds, up to now.
     private static func history(
-        seconds: Int = 600, every pause: Int = 15, _ figures: (Int, inout MemberFigures) -> Void
-    ) -> FigureHistory {
-        FigureHistory(
+        seconds: Int = 600, every pause: Int = 15, _ metrics: (Int, inout MemberMetrics) -> Void
+    ) -> MetricsHistory {
+        MetricsHistory(
             stride(from: 0, through: seconds, by: pause).map { second in
-                var sample = MemberFigures(time: self.now - .seconds(seconds - second))
-                figures(second, &sample)
+                var sample = MemberMetrics(time: self.now - .seconds(seconds - second))
+                metrics(second, &sample)
                 return sample
             })
     }
 
     /// - Parameter troubles: The types of the conditions that were True.
     private static func input(
-        _ histories: [String: FigureHistory], after troubles: Set<String> = []
+        _ histories: [String: MetricsHistory], after troubles: Set<String> = []
     ) -> TroubleInput {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.status.members = self.members.enumerated().map { index, name in
@@ -58,10 +58,10 @@ struct TroubleKindTests {
     }
 
     /// Three members, of which the second has a slow disk since some second of ten minutes.
-    private static func disks(slow time: Double, from start: Int, to end: Int = 600) -> [String: FigureHistory] {
-        var histories: [String: FigureHistory] = [:]
+    private static func disks(slow time: Double, from start: Int, to end: Int = 600) -> [String: MetricsHistory] {
+        var histories: [String: MetricsHistory] = [:]
         for member in self.members {
-            histories[member] = self.history { second, figures in
+            histories[member] = self.history { second, metrics in
                 var distribution = self.distribution(at: second, slow: nil)
                 if member == "orders-2" {
                     distribution = self.distribution(at: min(second, end), slow: (time, start))
@@ -71,7 +71,7 @@ struct TroubleKindTests {
                         for index in later.buckets.indices { distribution.buckets[index].count += later.buckets[index].count }
                     }
                 }
-                (figures.logSyncs, figures.backendCommits) = (distribution, self.distribution(at: second, slow: nil))
+                (metrics.logSyncs, metrics.backendCommits) = (distribution, self.distribution(at: second, slow: nil))
             }
         }
         return histories
@@ -118,14 +118,14 @@ struct TroubleKindTests {
 
     @Test("A member that is slow to reach for all others is named; between two, both are")
     func network() throws {
-        func histories(_ slow: Set<Set<String>>) -> [String: FigureHistory] {
-            var histories: [String: FigureHistory] = [:]
+        func histories(_ slow: Set<Set<String>>) -> [String: MetricsHistory] {
+            var histories: [String: MetricsHistory] = [:]
             for member in Self.members {
-                histories[member] = Self.history { second, figures in
+                histories[member] = Self.history { second, metrics in
                     for (index, peer) in Self.members.enumerated() where peer != member {
                         let time: (Double, Int)? = slow.contains([member, peer]) ? (0.4, 0) : nil
                         // etcd measures twice in 30 seconds.
-                        figures.roundTrips["a\(index + 1)"] = Self.distribution(at: second, slow: time) { Double($0 / 30 * 2) }
+                        metrics.roundTrips["a\(index + 1)"] = Self.distribution(at: second, slow: time) { Double($0 / 30 * 2) }
                     }
                 }
             }
@@ -141,12 +141,12 @@ struct TroubleKindTests {
 
     @Test("etcd tells of few round trips; they are enough")
     func fewRoundTrips() throws {
-        var histories: [String: FigureHistory] = [:]
+        var histories: [String: MetricsHistory] = [:]
         for member in Self.members {
-            histories[member] = Self.history { second, figures in
+            histories[member] = Self.history { second, metrics in
                 for (index, peer) in Self.members.enumerated() where peer != member {
                     let isSlow = member == "orders-1" || peer == "orders-1"
-                    figures.roundTrips["a\(index + 1)"] = Self.times(
+                    metrics.roundTrips["a\(index + 1)"] = Self.times(
                         Double(second / 30 * 2), slow: isSlow ? Double(second / 30 * 2) : 0, 0.2)
                 }
             }
@@ -157,11 +157,11 @@ struct TroubleKindTests {
 
     @Test("A leader that stands still for seconds once a minute has no slow network")
     func pauses() {
-        var histories: [String: FigureHistory] = [:]
+        var histories: [String: MetricsHistory] = [:]
         for member in Self.members {
-            histories[member] = Self.history { second, figures in
+            histories[member] = Self.history { second, metrics in
                 for (index, peer) in Self.members.enumerated() where peer != member {
-                    figures.roundTrips["a\(index + 1)"] = Self.times(
+                    metrics.roundTrips["a\(index + 1)"] = Self.times(
                         Double(second / 30 * 2), slow: Double(second / 60 * 2), 0.4)
                 }
             }
@@ -179,11 +179,11 @@ struct TroubleKindTests {
 
     @Test("What a member told before it fell silent says nothing of it, though its machine tells of the disk")
     func silent() {
-        let history = Self.history { second, figures in
-            figures.diskFreeBytes = 1e12
+        let history = Self.history { second, metrics in
+            metrics.diskFreeBytes = 1e12
             guard second < 300 else { return }
-            figures.logSyncs = Self.times(Double(second), slow: Double(second), 0.3)
-            (figures.lateHeartbeats, figures.databaseBytes, figures.quotaBytes) = (Double(second), 99, 100)
+            metrics.logSyncs = Self.times(Double(second), slow: Double(second), 0.3)
+            (metrics.lateHeartbeats, metrics.databaseBytes, metrics.quotaBytes) = (Double(second), 99, 100)
         }
         let input = Self.input(["orders-1": history])
         #expect(TroubleKind.all.filter { $0.detect(input) != nil }.map(\.type) == [])
@@ -201,12 +201,12 @@ struct TroubleKindTests {
 
     @Test("One write that was slow now and then is an accident, however few there are")
     func accidents() {
-        let history = Self.history { second, figures in
-            figures.logSyncs = Self.times(Double(second), slow: Double(second / 45), 0.3)
+        let history = Self.history { second, metrics in
+            metrics.logSyncs = Self.times(Double(second), slow: Double(second / 45), 0.3)
         }
         #expect(TroubleKind.slowLog.detect(Self.input(["orders-1": history])) == nil)
-        let slow = Self.history { second, figures in
-            figures.logSyncs = Self.times(Double(second / 10), slow: Double(second / 10), 0.3)
+        let slow = Self.history { second, metrics in
+            metrics.logSyncs = Self.times(Double(second / 10), slow: Double(second / 10), 0.3)
         }
         #expect(TroubleKind.slowLog.detect(Self.input(["orders-1": slow])) != nil)
     }
@@ -216,7 +216,7 @@ struct TroubleKindTests {
         var histories = Self.disks(slow: 0.4, from: 100)
         for member in Self.members {
             let samples = try #require(histories[member]).samples
-            histories[member] = FigureHistory(
+            histories[member] = MetricsHistory(
                 samples.map { sample in
                     var sample = sample
                     sample.backendCommits = sample.logSyncs
@@ -226,7 +226,7 @@ struct TroubleKindTests {
         let input = Self.input(histories)
         #expect(TroubleKind.all.filter { $0.detect(input) != nil }.map(\.type) == ["SlowLog"])
         let commits = histories.mapValues { history in
-            FigureHistory(
+            MetricsHistory(
                 history.samples.map { sample in
                     var sample = sample
                     sample.logSyncs = nil
@@ -238,10 +238,10 @@ struct TroubleKindTests {
 
     @Test("Frequent elections are told of by their cause, where it is known; a member's start is none")
     func elections() throws {
-        func changes(_ count: @escaping (Int) -> Int) -> FigureHistory {
-            Self.history { second, figures in
-                figures.leaderChanges = Double(count(second))
-                figures.logSyncs = Self.distribution(at: second, slow: nil)
+        func changes(_ count: @escaping (Int) -> Int) -> MetricsHistory {
+            Self.history { second, metrics in
+                metrics.leaderChanges = Double(count(second))
+                metrics.logSyncs = Self.distribution(at: second, slow: nil)
             }
         }
         var histories = Self.disks(slow: 0.18, from: 100)
@@ -260,7 +260,7 @@ struct TroubleKindTests {
 
     @Test("Writes that fail for want of a leader are no overload")
     func leaderless() {
-        let history = Self.history { second, figures in figures.failedProposals = Double(second * 10) }
+        let history = Self.history { second, metrics in metrics.failedProposals = Double(second * 10) }
         var input = Self.input(["orders-1": history])
         #expect(TroubleKind.overloaded.detect(input)?.reason == "FailedProposals")
         input.cluster.status.conditions = [
@@ -274,9 +274,9 @@ struct TroubleKindTests {
     @Test("Late heartbeats mean that a member lacks CPU, unless its disk is slow")
     func overloaded() throws {
         var histories = Self.disks(slow: 0.003, from: 0)
-        histories["orders-1"] = Self.history { second, figures in figures.lateHeartbeats = Double(second / 3) }
+        histories["orders-1"] = Self.history { second, metrics in metrics.lateHeartbeats = Double(second / 3) }
         #expect(TroubleKind.overloaded.detect(Self.input(histories)) == nil)
-        histories["orders-1"] = Self.history { second, figures in figures.lateHeartbeats = Double(second) }
+        histories["orders-1"] = Self.history { second, metrics in metrics.lateHeartbeats = Double(second) }
         let found = try #require(TroubleKind.overloaded.detect(Self.input(histories)))
         #expect(found.reason == "LateHeartbeats" && found.members == ["orders-1"] && found.value == 60)
         histories["orders-2"] = Self.disks(slow: 0.18, from: 100)["orders-2"]
@@ -287,9 +287,9 @@ struct TroubleKindTests {
     func quota() throws {
         let (size, quota) = (Double(1 << 30), Double(2 << 30))
         func growing(until end: Int) -> TroubleInput {
-            let history = Self.history(seconds: 14_400, every: 300) { second, figures in
-                figures.databaseBytes = size + Double(min(second, end)) * 40_000
-                (figures.databaseBytesInUse, figures.quotaBytes) = (figures.databaseBytes, quota)
+            let history = Self.history(seconds: 14_400, every: 300) { second, metrics in
+                metrics.databaseBytes = size + Double(min(second, end)) * 40_000
+                (metrics.databaseBytesInUse, metrics.quotaBytes) = (metrics.databaseBytes, quota)
             }
             return Self.input(["orders-1": history])
         }
@@ -298,7 +298,7 @@ struct TroubleKindTests {
         let left = (quota - size) / 40_000 - 14_400
         #expect(abs(found.value - left) < 1, "\(found)")
         #expect(TroubleKind.largeDatabase.detect(growing(until: 3600)) == nil)
-        let full = Self.history { _, figures in (figures.databaseBytes, figures.quotaBytes) = (0.96 * quota, quota) }
+        let full = Self.history { _, metrics in (metrics.databaseBytes, metrics.quotaBytes) = (0.96 * quota, quota) }
         var input = Self.input(["orders-1": full])
         #expect(TroubleKind.largeDatabase.detect(input)?.reason == "QuotaNear")
         input.cluster.status.conditions = [
@@ -307,8 +307,8 @@ struct TroubleKindTests {
                 observedGeneration: 1, lastTransitionTime: Self.now)
         ]
         #expect(TroubleKind.largeDatabase.detect(input) == nil, "the alarm says so")
-        let free = Self.history { _, figures in
-            (figures.databaseBytes, figures.databaseBytesInUse, figures.quotaBytes) = (0.96 * quota, 0.3 * quota, quota)
+        let free = Self.history { _, metrics in
+            (metrics.databaseBytes, metrics.databaseBytesInUse, metrics.quotaBytes) = (0.96 * quota, 0.3 * quota, quota)
         }
         let types = TroubleKind.all.filter { $0.detect(Self.input(["orders-1": free])) != nil }.map(\.type)
         #expect(types == ["Fragmented"])
@@ -317,9 +317,9 @@ struct TroubleKindTests {
     @Test("A leap is no growth, and what has ended soon counts no more")
     func leap() {
         func find(after troubles: Set<String> = [], _ size: @escaping (Int) -> Double) -> FoundTrouble? {
-            let history = Self.history(seconds: 14_400, every: 300) { second, figures in
-                (figures.databaseBytes, figures.quotaBytes) = (size(second), 8e9)
-                figures.databaseBytesInUse = figures.databaseBytes
+            let history = Self.history(seconds: 14_400, every: 300) { second, metrics in
+                (metrics.databaseBytes, metrics.quotaBytes) = (size(second), 8e9)
+                metrics.databaseBytesInUse = metrics.databaseBytes
             }
             return TroubleKind.largeDatabase.detect(Self.input(["orders-1": history], after: troubles))
         }
@@ -331,8 +331,8 @@ struct TroubleKindTests {
 
     @Test("Free pages, a volume and a log each have their limits")
     func space() {
-        func find(_ kind: TroubleKind, _ change: @escaping (inout MemberFigures) -> Void) -> String? {
-            kind.detect(Self.input(["orders-1": Self.history { _, figures in change(&figures) }]))?.reason
+        func find(_ kind: TroubleKind, _ change: @escaping (inout MemberMetrics) -> Void) -> String? {
+            kind.detect(Self.input(["orders-1": Self.history { _, metrics in change(&metrics) }]))?.reason
         }
         let gigabyte = Double(1 << 30)
         #expect(find(.fragmented) { ($0.databaseBytes, $0.databaseBytesInUse) = (gigabyte, 0.4 * gigabyte) } == "FreePages")

@@ -9,12 +9,12 @@ import Testing
 
 @Suite("What is said of claims and storage classes")
 struct VolumeTests {
-    private static func input(_ change: (inout VolumeSight) -> Void) -> DecisionInput {
+    private static func input(_ change: (inout VolumeObservation) -> Void) -> DecisionInput {
         var play = Play(replicas: 3) { $0.runtime.kubernetes = KubernetesRuntimeSpec() }
         #expect(play.run { $0.isSettled })
         for _ in 0..<3 { play.step() }
         var input = play.input
-        var volumes = VolumeSight()
+        var volumes = VolumeObservation()
         volumes.classes = []
         change(&volumes)
         input.observed.volumes = volumes
@@ -62,7 +62,7 @@ struct VolumeTests {
         decision = decide(input)
         #expect(advice(decision) != nil && decision.events.isEmpty)
         input.cluster.status = decision.status
-        input.observed.volumes = VolumeSight()
+        input.observed.volumes = VolumeObservation()
         input.observed.volumes?.classes = [VolumeClass(name: "fast", deletesVolumes: true, ignoresZones: false)]
         #expect(decide(input).events.isEmpty)
         input.cluster.spec.deletionPolicy = .delete

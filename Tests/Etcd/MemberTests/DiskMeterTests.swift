@@ -13,10 +13,10 @@ struct DiskMeterTests {
         let disk = MeteredDisk(disk: SimulatedDisk(seed: 1), meter: meter, log: "/member/wal", database: "/member/snap/db")
         try disk.makeDirectory("/member")
         let log = try WriteAheadLog.create("/member/wal", metadata: [], disk: disk)
-        let (syncs, bytes) = (meter.figures.logSync.counts.reduce(0, +), meter.figures.logBytes)
+        let (syncs, bytes) = (meter.stats.logSync.counts.reduce(0, +), meter.stats.logBytes)
         try log.append(WALSnapshot())
-        #expect(meter.figures.logSync.counts.reduce(0, +) == syncs + 1)
-        #expect(meter.figures.logBytes > bytes)
+        #expect(meter.stats.logSync.counts.reduce(0, +) == syncs + 1)
+        #expect(meter.stats.logBytes > bytes)
         try log.close()
     }
 }

@@ -14,13 +14,13 @@ struct PeerMeterTests {
         self.meter.opened(0xA)
         self.meter.opened(0xA)
         self.meter.closed(0xA)
-        #expect(self.meter.figures.peers[0xA]?.streams == 1 && self.meter.figures.peers[0xA]?.disconnections == 0)
+        #expect(self.meter.stats.peers[0xA]?.streams == 1 && self.meter.stats.peers[0xA]?.disconnections == 0)
         self.meter.closed(0xA)
-        #expect(self.meter.figures.peers[0xA]?.streams == 0 && self.meter.figures.peers[0xA]?.disconnections == 1)
+        #expect(self.meter.stats.peers[0xA]?.streams == 0 && self.meter.stats.peers[0xA]?.disconnections == 1)
         self.meter.remove(0xA)
         // What is under way when a member is removed does not bring it back.
         self.meter.sent(5, to: 0xA)
-        #expect(self.meter.figures.peers.isEmpty)
+        #expect(self.meter.stats.peers.isEmpty)
     }
 
     @Test("A heartbeat is late after twice its interval, but not the first of a term")
@@ -32,11 +32,11 @@ struct PeerMeterTests {
         }
         send(1, at: 0)
         send(1, at: 200)
-        #expect(self.meter.figures.lateHeartbeats == 0)
+        #expect(self.meter.stats.lateHeartbeats == 0)
         send(1, at: 401)
-        #expect(self.meter.figures.lateHeartbeats == 1)
+        #expect(self.meter.stats.lateHeartbeats == 1)
         send(2, at: 5000)
-        #expect(self.meter.figures.lateHeartbeats == 1)
+        #expect(self.meter.stats.lateHeartbeats == 1)
     }
 
     @Test("Each peer has its samples, by the names and labels of etcd")
@@ -48,7 +48,7 @@ struct PeerMeterTests {
         self.meter.failed(to: 0xA)
         self.meter.answered(0xA, after: .microseconds(150))
         var text = MetricsText()
-        text.addPeers(self.meter.figures, of: 0xB)
+        text.addPeers(self.meter.stats, of: 0xB)
         let lines = text.text.split(separator: "\n").map(String.init)
         for line in [
             #"etcd_network_active_peers{Local="b",Remote="a"} 1"#,

@@ -174,16 +174,16 @@ struct PodStage: Sendable {
 
     // MARK: Pods
 
-    struct SeenPod {
+    struct ObservedPod {
         var name: String
         var uid: String
         var isReady: Bool
     }
 
-    var pods: [SeenPod] {
+    var pods: [ObservedPod] {
         self.kubernetes.objects(.pod, "default").map { pod in
             let conditions = pod["status"]?["conditions"]?.sequence ?? []
-            return SeenPod(
+            return ObservedPod(
                 name: pod["metadata"]?["name"]?.string ?? "", uid: pod["metadata"]?["uid"]?.string ?? "",
                 isReady: conditions.contains { $0["type"] == "Ready" && $0["status"] == "True" })
         }

@@ -25,7 +25,7 @@ struct LifeTests {
             let cluster = machine.cluster("orders", engine.choice)
             let members = try await runtime.bootstrap(cluster, engine, members: ["orders-0", "orders-1", "orders-2"])
             #expect(members.map(\.place.name) == ["orders-0", "orders-1", "orders-2"])
-            #expect(members.allSatisfy { $0.data == .present && $0.lastWords == nil })
+            #expect(members.allSatisfy { $0.data == .present && $0.lastOutput == nil })
             #expect(Set(members.compactMap(\.pid)).count == 3)
             for space in members.map(\.space) {
                 #expect(space.map { $0.logBytes > 0 && $0.freeBytes > 0 && $0.totalBytes >= $0.freeBytes } == true)
@@ -76,12 +76,12 @@ struct LifeTests {
             #expect(try await machine.runtime().members(of: cluster)[0].pid == nil)
             let dead = try await runtime.members(of: cluster)[0]
             #expect(dead.pid == nil && dead.data == .present)
-            #expect(dead.lastWords?.contains("killed by signal 9") == true)
+            #expect(dead.lastOutput?.contains("killed by signal 9") == true)
             #expect(dead.ending?.how == "killed by signal 9 (SIGKILL)" && dead.ending?.ranFor != nil)
             #expect(!exists(pid))
 
             let back = try await runtime.start("a", of: cluster, with: options([place], state: .existing))
-            #expect(back.pid != nil && back.pid != pid && back.lastWords == nil && back.ending == nil)
+            #expect(back.pid != nil && back.pid != pid && back.lastOutput == nil && back.ending == nil)
             try await runtime.healthy([place], engine)
             #expect(try await runtime.etcdctl(engine, [place], ["get", "key"]).output == "key\nvalue\n")
         }
@@ -102,7 +102,7 @@ struct LifeTests {
             try await runtime.stop("a", of: cluster, grace: .seconds(10))
             #expect(!exists(pid))
             let stopped = try await runtime.members(of: cluster)[0]
-            #expect(stopped.pid == nil && stopped.data == .present && stopped.lastWords == nil && stopped.ending == nil)
+            #expect(stopped.pid == nil && stopped.data == .present && stopped.lastOutput == nil && stopped.ending == nil)
             let log = directory(of: members[0].place.dataDirectory) + "/etcd.log"
             #expect(try machine.text(of: log).contains("terminated"))
             try await runtime.stop("a", of: cluster, grace: .seconds(10))
@@ -185,7 +185,7 @@ struct LifeTests {
             }
             #expect(error?.message.lowercased().contains("address already in use") == true, "\(error as Any)")
             let ended = try await runtime.members(of: cluster)[0]
-            #expect(ended.pid == nil && ended.lastWords?.contains("exited with code 1") == true)
+            #expect(ended.pid == nil && ended.lastOutput?.contains("exited with code 1") == true)
             _ = listener.port
         }
     }

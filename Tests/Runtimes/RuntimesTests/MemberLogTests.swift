@@ -49,26 +49,26 @@ struct MemberLogTests {
     }
 
     @Test("Last words are the errors of the last run, and what is no log line")
-    func lastWords() async throws {
+    func lastOutput() async throws {
         try await Machine.run { machine in
             let log = MemberLog(path: machine.root + "/etcd.log", limit: 1000, kept: 1, disk: machine.disk)
-            #expect(try log.lastWords().isEmpty)
+            #expect(try log.lastOutput().isEmpty)
             let old = #"{"level":"fatal","ts":"2026-01-01T00:00:00Z","caller":"etcd/main.go:1","msg":"of an earlier run"}"#
             try machine.write(old + "\n", to: log.path)
             try log.announce("/usr/bin/etcd --name a", at: Timestamp(seconds: 0))
-            #expect(try log.lastWords().isEmpty)
+            #expect(try log.lastOutput().isEmpty)
             let lines = [
                 #"{"level":"error","msg":"one"}"#, #"{"level":"info","msg":"quiet"}"#,
                 #"{"level":"warn","msg":"two","error":"why"}"#, #"{"level":"fatal","msg":"three","error":"disk full"}"#,
                 "four", #"{"level":"error","msg":"five"}"#,
             ]
             try machine.write(try machine.text(of: log.path) + lines.joined(separator: "\n") + "\n", to: log.path)
-            #expect(try log.lastWords() == ["three: disk full", "four", "five"])
+            #expect(try log.lastOutput() == ["three: disk full", "four", "five"])
 
             // A line cut by the window's edge is left out.
             let filler = String(repeating: #"{"level":"info","msg":"filler"}"# + "\n", count: 9000)
             try machine.write("garbage" + filler + lines[5] + "\n", to: log.path)
-            #expect(try log.lastWords() == ["five"])
+            #expect(try log.lastOutput() == ["five"])
         }
     }
 }

@@ -36,7 +36,7 @@ struct NativeTests {
             try await machine.runtime { $0.nativeProgram = "/proc/\(pid)/exe" }.checkEngine(of: cluster)
             try await upgraded.stop("a", of: cluster, grace: .seconds(10))
             #expect(!exists(pid) || Ending.reap(pid) != nil)
-            #expect(try await runtime.members(of: cluster)[0].lastWords == nil)
+            #expect(try await runtime.members(of: cluster)[0].lastOutput == nil)
         }
     }
 
@@ -170,7 +170,7 @@ struct NativeTests {
                 "0 f at /x",
             ]
             try machine.write(try machine.text(of: log.path) + lines.joined(separator: "\n") + "\n", to: log.path)
-            #expect(try log.lastWords() == ["Store/Store.swift:12: Fatal error: a revision went back"])
+            #expect(try log.lastOutput() == ["Store/Store.swift:12: Fatal error: a revision went back"])
             try log.announce("etcd --name a", at: Timestamp(seconds: 0))
             let panic = [
                 #"{"level":"panic","msg":"cannot replay","error":"bad entry"}"#, "panic: cannot replay", "",
@@ -178,7 +178,7 @@ struct NativeTests {
                 "main.run()", "\tmain.go:1", "main.main()", "\tmain.go:2",
             ]
             try machine.write(try machine.text(of: log.path) + panic.joined(separator: "\n") + "\n", to: log.path)
-            #expect(try log.lastWords() == ["panic: cannot replay: bad entry"])
+            #expect(try log.lastOutput() == ["panic: cannot replay: bad entry"])
         }
     }
 }

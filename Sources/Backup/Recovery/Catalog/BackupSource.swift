@@ -128,7 +128,7 @@ public struct BackupSource: Sendable, Hashable {
     private mutating func describe(_ file: String, _ disk: any Disk) throws(RecoveryError) -> SnapshotManifest? {
         do throws(RecoveryError) {
             guard let database = try RecoverySource.open(file, disk: disk).database,
-                let look = try DatabaseLook(database, source: 0, disk: disk)
+                let look = try DatabaseSummary(database, source: 0, disk: disk)
             else { throw RecoveryError(.damaged, file, "it holds no data") }
             let contents = SnapshotContents(
                 revision: look.revision, compactRevision: look.compactRevision, raftIndex: look.index, raftTerm: look.term,

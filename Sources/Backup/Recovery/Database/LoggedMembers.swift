@@ -86,7 +86,7 @@ extension DatabaseFacts {
     }
 }
 
-extension DatabaseLook {
+extension DatabaseSummary {
     /// Puts right who was a member and who no longer, see ``DatabaseFacts/correctMembers(_:)``.
     mutating func correctMembers(_ logged: LoggedMembers, _ snaps: [SnapFacts], _ log: LogFacts) {
         guard self.term > 0 else { return }

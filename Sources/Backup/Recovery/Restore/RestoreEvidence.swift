@@ -15,7 +15,7 @@ struct RestoreEvidence {
 
     var sources: [RecoverySource] = []
     var logs: [Log] = []
-    var databases: [DatabaseLook] = []
+    var databases: [DatabaseSummary] = []
     /// Databases that cannot be read at all.
     var unreadable: [Finding] = []
     /// Of all logs.
@@ -82,7 +82,7 @@ struct RestoreEvidence {
         self.sources.append(source)
         for file in [source.database].compactMap(\.self) + source.received {
             do throws(RecoveryError) {
-                if let look = try DatabaseLook(file, source: place, disk: disk) {
+                if let look = try DatabaseSummary(file, source: place, disk: disk) {
                     self.databases.append(look)
                 } else if source.log == nil {
                     self.unreadable.append(Finding(file.path, at: 0, "nothing was ever committed to this database"))

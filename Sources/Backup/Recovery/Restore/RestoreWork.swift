@@ -103,7 +103,7 @@ struct RestoreWork {
     }
 
     /// Checks a database and copies it.
-    private mutating func copy(_ database: DatabaseLook) throws(RecoveryError) -> DatabaseFacts {
+    private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) -> DatabaseFacts {
         var file = database.file
         if self.request.skipsHashCheck {
             file.hasHash = false
@@ -144,7 +144,7 @@ struct RestoreWork {
             next: { stream throws(RecoveryError) in try stream.nextEntry() })
     }
 
-    private mutating func replay(from base: DatabaseLook?) throws(RecoveryError) -> UInt32? {
+    private mutating func replay(from base: DatabaseSummary?) throws(RecoveryError) -> UInt32? {
         let facts = try base.map { database throws(RecoveryError) in try self.copy(database) }
         if facts == nil { self.report.revision = 1 }
         guard let log = self.plan.log, let entries = self.plan.entries, entries.upperBound > self.report.index else {
@@ -237,7 +237,7 @@ struct RestoreWork {
     }
 
     /// Copies a database, and removes everything after the revision.
-    private mutating func rewind(_ database: DatabaseLook) throws(RecoveryError) -> UInt32? {
+    private mutating func rewind(_ database: DatabaseSummary) throws(RecoveryError) -> UInt32? {
         let facts = try self.copy(database)
         guard case .revision(let revision) = self.plan.goal, facts.revision > revision else { return facts.hashKV }
         self.report.revision = revision

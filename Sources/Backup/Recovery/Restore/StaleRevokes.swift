@@ -50,7 +50,7 @@ final class StaleRevokes {
         return mentions.revoked > index ? "entry \(mentions.revoked) revokes it again" : nil
     }
 
-    private func has(_ lease: Int64, _ database: DatabaseLook) throws(RecoveryError) -> Bool {
+    private func has(_ lease: Int64, _ database: DatabaseSummary) throws(RecoveryError) -> Bool {
         let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(database.file.path, .read) }
         defer { try? opened.close() }
         return try inDatabase { () throws(BoltError) in

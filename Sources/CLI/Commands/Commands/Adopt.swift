@@ -120,7 +120,7 @@ struct Adopt: ControllerCommand {
         let processes = (try? await ProcessRuntime().found(for: place)) ?? []
         return AdoptionSurvey(
             connector: connector, credentials: shown,
-            metrics: { await MemberMetrics().metrics(at: $0, as: shown).map { String(decoding: $0, as: UTF8.self) } },
+            metrics: { await HTTPMetricsReader().metrics(at: $0, as: shown).map { String(decoding: $0, as: UTF8.self) } },
             processes: processes)
     }
 

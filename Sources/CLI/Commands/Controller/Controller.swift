@@ -175,7 +175,7 @@ enum Controller {
         let stores = OpenStores.shared
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
-            buckets: stores, metrics: MemberMetrics())
+            buckets: stores, metrics: HTTPMetricsReader())
         let observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)

@@ -105,7 +105,7 @@ struct Rehearsal: Sendable {
             }
             if let member = try await runtime.members(of: cluster).first, member.pid == nil {
                 throw CommandError(
-                    .failed, "the member exited on the restored data: \(member.lastWords ?? "it logged no reason")")
+                    .failed, "the member exited on the restored data: \(member.lastOutput ?? "it logged no reason")")
             }
             try await clock.sleep(for: .milliseconds(50))
         }

@@ -185,7 +185,7 @@ struct ReportCollector: Sendable {
             let isSecured = member.endpoint.hasPrefix("https://")
             // The controller has a certificate, and asks each member for what counts.
             let isKnown = known.split(separator: "\n").contains {
-                $0.hasPrefix(Metric.figuresTime.name) && $0.contains("member=\"\(member.name)\"")
+                $0.hasPrefix(Metric.metricsTime.name) && $0.contains("member=\"\(member.name)\"")
             }
             if isSecured, isKnown { continue }
             let why = isSecured ? "the member asks for a certificate" : "the member does not answer this machine"

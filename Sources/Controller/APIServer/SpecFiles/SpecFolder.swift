@@ -6,7 +6,7 @@ internal import Resources
 
 /// The spec files as they are on the disk, read again when they change.
 struct SpecFolder {
-    private struct Look {
+    private struct Scan {
         /// Nil while the file cannot be read: then it is tried again.
         var info: FileInfo?
         /// How the file was when it was looked at, whether it could be read or not.
@@ -19,7 +19,7 @@ struct SpecFolder {
     private let sources: [String]
     private let disk: any Disk
     private let log: Logger
-    private var looks: [String: Look] = [:]
+    private var looks: [String: Scan] = [:]
     /// Files that changed a moment ago: half of one may be written yet.
     private var fresh: [String: FileInfo] = [:]
     /// Files that were not there at the last look: an editor may be about to put them back.
@@ -100,13 +100,13 @@ struct SpecFolder {
         do {
             let reading = Manifest.read(try self.bytes(of: path), file: path)
             guard try self.disk.stat(path) == info else { return }
-            self.looks[path] = Look(info: info, seen: info, target: ClusterPaths.canonical(path), reading: reading)
+            self.looks[path] = Scan(info: info, seen: info, target: ClusterPaths.canonical(path), reading: reading)
             for warning in reading.warnings { self.log.warning("\(warning)") }
         } catch {
             var reading = ManifestReading()
             reading.unplaced = [SpecError(file: path, line: 0, column: 0, path: "", message: "cannot be read: \(error)")]
             reading.errors = reading.unplaced
-            self.looks[path] = Look(info: nil, seen: info, target: path, reading: reading)
+            self.looks[path] = Scan(info: nil, seen: info, target: path, reading: reading)
         }
         let errors = self.looks[path]?.reading.errors ?? []
         if before?.info == nil, before != nil, before?.reading.errors == errors { return }

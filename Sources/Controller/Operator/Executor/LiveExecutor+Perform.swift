@@ -86,7 +86,7 @@ extension LiveExecutor {
             try await self.discardStagedData(places)
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
-            self.figures.forget(places.cluster)
+            self.metrics.forget(places.cluster)
             self.archiveListings.forget(places.cluster.uid)
             try await self.runtime.release(places.cluster)
             // An unwritable store does not block a deletion: its snapshots can still be restored by name.

@@ -20,8 +20,8 @@ public struct LiveExecutor: ActionExecutor {
     var dataWatch: DataWatch?
     var migrationWatch: MigrationWatch?
     let sentRecords = SentRecords()
-    let clientLooks = ClientLooks()
-    let figures: FigureWatch
+    let clientScans = ClientScans()
+    let metrics: MetricsPoller
     let authorities: any CertificateAuthorities
     /// What to show members, by client URL; anew at each look at a cluster.
     let credentials = Credentials()
@@ -42,7 +42,7 @@ public struct LiveExecutor: ActionExecutor {
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
         metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
     ) {
-        self.figures = FigureWatch(metrics, clock)
+        self.metrics = MetricsPoller(metrics, clock)
         self.authorities = authorities
         self.runtime = runtime
         self.connector = connector

@@ -6,15 +6,15 @@ internal import Resources
 struct MeasuredMember: Sendable {
     var name: String
     var cluster: EtcdCluster
-    var figures: MemberFigures
+    var metrics: MemberMetrics
 
     /// What `/metrics` has of them.
     static let metrics: [MetricRow<MeasuredMember>] = [
-        Self.number(.figuresTime) { Double($0.time.seconds) },
+        Self.number(.metricsTime) { Double($0.time.seconds) },
         Self.distribution(.logSyncs) { $0.logSyncs },
         Self.distribution(.backendCommits) { $0.backendCommits },
         MetricRow(.roundTrips) { member in
-            member.figures.roundTrips.map { id, times in
+            member.metrics.roundTrips.map { id, times in
                 let peer = member.cluster.status.members.first { $0.id == id }?.name ?? id
                 return Metric.Sample(member.labels + [peer], times.value)
             }
@@ -36,17 +36,17 @@ struct MeasuredMember: Sendable {
     private var labels: [String] { [self.cluster.metadata.name, self.cluster.metadata.namespace, self.name] }
 
     private static func number(
-        _ metric: Metric, _ figure: @escaping @Sendable (MemberFigures) -> Double?
+        _ metric: Metric, _ figure: @escaping @Sendable (MemberMetrics) -> Double?
     ) -> MetricRow<MeasuredMember> {
         MetricRow(metric) { member in
-            figure(member.figures).map { [Metric.Sample(member.labels, .number($0))] } ?? []
+            figure(member.metrics).map { [Metric.Sample(member.labels, .number($0))] } ?? []
         }
     }
 
     private static func distribution(
-        _ metric: Metric, _ figure: @escaping @Sendable (MemberFigures) -> Distribution?
+        _ metric: Metric, _ figure: @escaping @Sendable (MemberMetrics) -> Distribution?
     ) -> MetricRow<MeasuredMember> {
-        MetricRow(metric) { member in figure(member.figures).map { [Metric.Sample(member.labels, $0.value)] } ?? [] }
+        MetricRow(metric) { member in figure(member.metrics).map { [Metric.Sample(member.labels, $0.value)] } ?? [] }
     }
 }
 

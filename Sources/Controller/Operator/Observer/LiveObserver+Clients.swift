@@ -6,8 +6,9 @@ internal import Resources
 internal import Runtimes
 internal import Synchronization
 
-/// When the clients of clusters that are being adopted were last looked for: that takes a look at all connections of machines.
-final class ClientLooks: Sendable {
+/// When the clients of each cluster under adoption were last listed. That scans all connections of a host, so it is done
+/// rarely.
+final class ClientScans: Sendable {
     /// By the cluster's uid: the uptime of the last look.
     private let last = Mutex<[String: Duration]>([:])
 
@@ -28,7 +29,7 @@ extension LiveObserver {
         // In place, members keep their URLs.
         guard let adoptee = cluster.adoptee, !adoptee.inPlace else { return false }
         // Who looks once, for a plan, always looks.
-        guard let looks = self.clientLooks else { return true }
+        guard let looks = self.clientScans else { return true }
         guard let adoption = cluster.status.activeAdoption else { return false }
         // Before the last old member goes it must be right.
         let isLast = adoption.members.count { $0.removedAt == nil } < 2

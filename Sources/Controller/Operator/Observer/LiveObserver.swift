@@ -19,7 +19,7 @@ public struct LiveObserver: ClusterObserver {
     let credentials: Credentials
     let clock: any WallClock
     /// Nil for those who look once.
-    let clientLooks: ClientLooks?
+    let clientScans: ClientScans?
     /// Nil if there is no disk to read WAL archives from.
     var archiveListings: ArchiveListings?
 
@@ -39,7 +39,7 @@ public struct LiveObserver: ClusterObserver {
             runtime: runtime, connector: connector, store: store,
             listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(5)) },
             archives: ObservedArchives { await archives.observation(of: $0) },
-            authorities: authorities, credentials: Credentials(), clock: clock, clientLooks: nil)
+            authorities: authorities, credentials: Credentials(), clock: clock, clientScans: nil)
     }
 
     fileprivate init(
@@ -47,7 +47,7 @@ public struct LiveObserver: ClusterObserver {
         store: @escaping @Sendable (BackupLocation) -> any SnapshotReader,
         listings: @escaping @Sendable (BackupLocation) -> RemoteListings,
         archives: any ArchiveReader, authorities: any CertificateReader, credentials: Credentials, clock: any WallClock,
-        clientLooks: ClientLooks?
+        clientScans: ClientScans?
     ) {
         self.runtime = runtime
         self.connector = connector
@@ -57,7 +57,7 @@ public struct LiveObserver: ClusterObserver {
         self.authorities = authorities
         self.credentials = credentials
         self.clock = clock
-        self.clientLooks = clientLooks
+        self.clientScans = clientScans
     }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
@@ -144,7 +144,7 @@ extension LiveExecutor {
             observed.authorityFailure = unsynchronized
         }
         let place = ClusterPaths(cluster).cluster
-        observed.figures = self.figures.look(at: observed.processes, of: place) { self.credentials[$0] }
+        observed.metrics = self.metrics.look(at: observed.processes, of: place) { self.credentials[$0] }
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
@@ -164,7 +164,7 @@ extension LiveExecutor {
             runtime: ClaimingRuntimeReader(runtime: self.runtime), connector: self.connector,
             store: { ClaimingSnapshotReader(store: store($0)) }, listings: { [listings] _ in listings },
             archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
-            credentials: self.credentials, clock: self.clock, clientLooks: self.clientLooks)
+            credentials: self.credentials, clock: self.clock, clientScans: self.clientScans)
         observer.archiveListings = self.archiveListings
         return observer
     }
@@ -192,7 +192,7 @@ private struct ClaimingRuntimeReader: RuntimeReader {
     }
     func hosts(for cluster: RuntimeConfiguration) async -> [Host] { await self.runtime.hosts(for: cluster) }
     func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { await self.runtime.removed(of: cluster) }
-    func volumes(of cluster: RuntimeConfiguration) async -> VolumeSight? { await self.runtime.volumes(of: cluster) }
+    func volumes(of cluster: RuntimeConfiguration) async -> VolumeObservation? { await self.runtime.volumes(of: cluster) }
     func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         try await self.runtime.found(for: cluster)
     }

@@ -18,7 +18,7 @@ package final class RemoteListings: Sendable {
     static let pause: Duration = .seconds(5)
 
     /// What is known of a store.
-    struct Look: Sendable, Hashable {
+    struct Listing: Sendable, Hashable {
         var snapshots: SnapshotListing?
         /// Nil where they are as the store has them now.
         var trouble: StoreTrouble?
@@ -96,7 +96,7 @@ package final class RemoteListings: Sendable {
     }
 
     /// What a cluster has in a store.
-    func look(at place: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Look {
+    func look(at place: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Listing {
         let key = Key(path: place.path, uid: owner.uid)
         if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
             await self.wait(atMost: patience) {
@@ -143,10 +143,10 @@ package final class RemoteListings: Sendable {
         }
     }
 
-    private func take(_ key: Key) -> Look {
+    private func take(_ key: Key) -> Listing {
         let (now, uptime) = (self.clock.now(), self.clock.uptime())
         return self.state.withLock { state in
-            guard var seen = state.seen[key] else { return Look() }
+            guard var seen = state.seen[key] else { return Listing() }
             defer { state.seen[key] = seen }
             seen.isNews = false
             let silence = BackupError(.unavailable, "\(key.path): the store has not answered yet")
@@ -154,13 +154,13 @@ package final class RemoteListings: Sendable {
             let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.patience)
             guard let error = isLate ? seen.error ?? silence : seen.error else {
                 seen.troubledSince = nil
-                return Look(snapshots: seen.snapshots)
+                return Listing(snapshots: seen.snapshots)
             }
             let since = seen.troubledSince ?? (seen.isOut ? seen.askedAt?.time : nil) ?? now
             seen.troubledSince = since
             let trouble = StoreTrouble(
                 error, since: since, listedAt: seen.listedAt, askedAt: seen.error == nil ? seen.askedAt?.time : seen.erredAt)
-            return Look(snapshots: seen.snapshots, trouble: trouble)
+            return Listing(snapshots: seen.snapshots, trouble: trouble)
         }
     }
 }

@@ -271,7 +271,7 @@ public struct ModelCluster: Sendable, Hashable {
             var process = MemberProcess(
                 place: node.place, pid: node.pid, startedAt: nil, data: node.data, tuning: node.pid == nil ? nil : node.tuning,
                 engine: node.pid == nil ? nil : node.engine, security: node.security, certificates: node.certificates)
-            process.isUnseen = self.isCut(node)
+            process.isUnreachable = self.isCut(node)
             process.isTakenOver = node.pid == nil ? nil : node.isTakenOver
             process.lastTuning = node.tuning
             process.lastEngine = node.lastEngine

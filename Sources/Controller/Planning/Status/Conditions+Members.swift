@@ -79,9 +79,9 @@ extension Conditions {
     private func words(for member: MemberStatus) -> String {
         guard let view = self.view[member.name] else { return "not known" }
         if let process = view.process, self.builder.awaitsPod(process) {
-            return process.lastWords.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
+            return process.lastOutput.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
         }
-        if view.isUnseen { return self.builder.unseen(member.host) }
+        if view.isUnreachable { return self.builder.unreachable(member.host) }
         if view.isAdopted {
             return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and silent"
         }
@@ -157,7 +157,7 @@ extension DecisionBuilder {
 
     /// What is to be said of members whose data is gone; nil where there are none.
     fileprivate var loss: (reason: String, message: String)? {
-        let lost = self.view.members.filter { $0.process?.data == .lost && !$0.isUnseen && !$0.isFormer }
+        let lost = self.view.members.filter { $0.process?.data == .lost && !$0.isUnreachable && !$0.isFormer }
         guard !lost.isEmpty else { return nil }
         let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
         let gone = "A member's data directory is gone (\(places))."

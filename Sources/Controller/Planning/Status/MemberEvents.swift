@@ -7,7 +7,7 @@ extension DecisionBuilder {
     mutating func reportProcesses() {
         self.memory.vanished.formIntersection(self.view.members.map(\.name))
         for member in self.view.members {
-            guard let process = member.process, let previous = member.previous, !member.isUnseen else { continue }
+            guard let process = member.process, let previous = member.previous, !member.isUnreachable else { continue }
             if process.pid != nil {
                 self.memory.vanished.remove(member.name)
                 // One that never ran has no engine yet, and is told of as a new member.
@@ -23,7 +23,7 @@ extension DecisionBuilder {
             if previous.pid != nil { self.memory.vanished.insert(member.name) }
             guard let ending = process.ending, self.memory.vanished.remove(member.name) != nil else { continue }
             let time = ending.ranFor.map { " It had run for \($0.roundedText)." } ?? ""
-            let words = process.lastWords.map { $0.prefix(500) } ?? "no controller saw how"
+            let words = process.lastOutput.map { $0.prefix(500) } ?? "no controller saw how"
             self.event(
                 "MemberEnded", "The process of \(member.name) ended: \(words).\(time)", .warning,
                 series: "\(member.name) \(ending.how ?? "")")

@@ -126,12 +126,12 @@ extension DecisionBuilder {
             ?? self.input.observed.probes.first(where: { $0.name == view.name })?.failure
         {
             member.errors = [failure]
-        } else if let words = view.process?.lastWords, view.process?.pid == nil {
+        } else if let words = view.process?.lastOutput, view.process?.pid == nil {
             member.errors = [words]
         }
         if view.response == nil, view.name == self.jobs.defragmentingMember { member.errors.append("it is being defragmented") }
-        member.isUnreachable = self.memory.toldUnseen[view.name] == true
-        if member.isUnreachable { member.errors.append(self.unseen(member.host)) }
+        member.isUnreachable = self.memory.reportedUnreachable[view.name] == true
+        if member.isUnreachable { member.errors.append(self.unreachable(member.host)) }
         if view.process?.data == .lost { member.errors.append("its data directory is lost") }
         member.hasDifferentData = self.differing.contains { $0.name == view.name }
         if member.hasDifferentData { member.errors.append(Self.differingData) }

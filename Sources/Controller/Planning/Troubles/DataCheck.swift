@@ -66,7 +66,7 @@ extension TroubleKind {
             switch input.data.proven {
             case nil, .same:
                 guard let found = input.data.found, input.now - found.time < DataCheck.remembrance else { return nil }
-                let names = FigureText.list(found.members)
+                let names = MetricText.list(found.members)
                 return FoundTrouble(
                     reason: "Replaced",
                     message: "\(names) had other data than the majority until \(found.time): most likely a disk or memory "
@@ -74,7 +74,7 @@ extension TroubleKind {
                     members: found.members, value: 0)
             case .differ(let ids):
                 let members = input.names(of: ids)
-                let names = FigureText.list(members)
+                let names = MetricText.list(members)
                 return FoundTrouble(
                     reason: "DiffersFromMajority",
                     message: "\(names) \(members.count == 1 ? "has" : "have") other data than the majority, compared at "
@@ -86,7 +86,7 @@ extension TroubleKind {
                 let members = input.names(of: Array((input.data.evidence?.hashes ?? [:]).keys))
                 return FoundTrouble(
                     reason: "NoMajority",
-                    message: "\(FigureText.list(members)) have different data, compared at revision \(revision), and no "
+                    message: "\(MetricText.list(members)) have different data, compared at revision \(revision), and no "
                         + "majority agrees: nobody knows which is right, and none is replaced. Compare what matters on each: "
                         + "etcdctl get --consistency=s. See what can be restored: quorate restore \(name)",
                     members: members, value: Double(members.count))

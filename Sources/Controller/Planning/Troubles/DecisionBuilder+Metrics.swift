@@ -4,13 +4,13 @@ internal import Runtimes
 
 extension DecisionBuilder {
     /// Remembers members' figures for as long as the members have places.
-    mutating func followFigures() {
+    mutating func recordMetrics() {
         let observed = self.input.observed
         // What is restored is no growth, nor what its members do one of theirs.
-        if self.operation?.type == .restore { self.memory.figures = [:] }
-        for (member, figures) in observed.figures { self.memory.figures[member, default: FigureHistory()].add(figures) }
-        guard observed.runtimeFailure == nil, !self.memory.figures.isEmpty else { return }
+        if self.operation?.type == .restore { self.memory.metrics = [:] }
+        for (member, metrics) in observed.metrics { self.memory.metrics[member, default: MetricsHistory()].add(metrics) }
+        guard observed.runtimeFailure == nil, !self.memory.metrics.isEmpty else { return }
         let members = Set(observed.processes.map(\.place.name))
-        self.memory.figures = self.memory.figures.filter { members.contains($0.key) }
+        self.memory.metrics = self.memory.metrics.filter { members.contains($0.key) }
     }
 }

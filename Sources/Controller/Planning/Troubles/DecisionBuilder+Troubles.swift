@@ -28,7 +28,7 @@ extension DecisionBuilder {
 
     /// Judges all kinds of troubles, and tells of each that begins.
     mutating func judgeTroubles() {
-        var input = TroubleInput(histories: self.memory.figures, cluster: self.cluster, now: self.now)
+        var input = TroubleInput(histories: self.memory.metrics, cluster: self.cluster, now: self.now)
         input.data = self.memory.data
         let isNew = self.memory.troublesSince.map { self.now - $0 < Self.troubleMemory } ?? true
         for kind in TroubleKind.all {

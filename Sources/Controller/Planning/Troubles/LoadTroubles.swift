@@ -20,7 +20,7 @@ extension TroubleKind {
             }
             return FoundTrouble(
                 reason: "FrequentElections",
-                message: "The leader changed \(FigureText.whole(worst.value)) times within 15 minutes, and neither disks nor "
+                message: "The leader changed \(MetricText.whole(worst.value)) times within 15 minutes, and neither disks nor "
                     + "the network are slow: members lack CPU, or are restarted. See what they say: quorate logs "
                     + view.input.cluster.metadata.name,
                 members: [], value: worst.value)
@@ -40,7 +40,7 @@ extension TroubleKind {
                 let strained = view.values(strain.read).filter { $0.value >= strain.limit * view.margin }
                 guard let worst = strained.worst else { continue }
                 found = FoundTrouble(
-                    reason: strain.reason, message: strain.message(worst.member, FigureText.whole(worst.value)),
+                    reason: strain.reason, message: strain.message(worst.member, MetricText.whole(worst.value)),
                     members: strained.names, value: worst.value)
             }
             guard let found else { return nil }
@@ -61,7 +61,7 @@ private struct Strain: Sendable {
     var reason: String
     /// In a minute, but for what waits.
     var limit: Double
-    var read: @Sendable (FigureHistory) -> Reading
+    var read: @Sendable (MetricsHistory) -> Reading
     var message: @Sendable (_ member: String, _ count: String) -> String
 
     static let failedProposals = "FailedProposals"
@@ -122,12 +122,12 @@ extension FoundTrouble {
         guard elections >= TroubleInput.mostElections else { return self }
         var found = self
         found.message =
-            "The leader changed \(FigureText.whole(elections)) times within 15 minutes, most likely for this: \(self.message)"
+            "The leader changed \(MetricText.whole(elections)) times within 15 minutes, most likely for this: \(self.message)"
         return found
     }
 }
 
-extension FigureHistory {
+extension MetricsHistory {
     /// How often a member saw the leader change. The first leader after its start is none that changed.
     fileprivate func leaderChanges(over span: Duration) -> Reading {
         let known = self.known(\.leaderChanges)

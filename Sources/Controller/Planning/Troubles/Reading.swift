@@ -15,7 +15,7 @@ enum Reading: Hashable {
     }
 }
 
-extension FigureHistory {
+extension MetricsHistory {
     /// The last minute is compared with the two before it: what is in both has held.
     private static let recent: Duration = .seconds(60)
     private static let readingSpan: Duration = .seconds(180)
@@ -27,8 +27,8 @@ extension FigureHistory {
     /// The 99th percentile of what took a time, in seconds; 0 while there was too little of it.
     /// - Parameter isSmooth: Whether each value is a mean already. Then there are few, and one pause of a process shows in
     ///   several: more than a quarter of them must be slow, and of a few more than half.
-    func percentile(_ figure: (MemberFigures) -> Distribution?, isSmooth: Bool = false) -> Reading {
-        guard let points = self.points(figure) else { return .missing }
+    func percentile(_ metric: (MemberMetrics) -> Distribution?, isSmooth: Bool = false) -> Reading {
+        guard let points = self.points(metric) else { return .missing }
         guard let middle = points.middle, let first = points.first, let recent = points.last.since(middle),
             let earlier = middle.since(first)
         else { return .early }
@@ -43,8 +43,8 @@ extension FigureHistory {
     }
 
     /// How much a counter rises in a minute.
-    func rate(_ figure: (MemberFigures) -> Double?) -> Reading {
-        guard let points = self.points({ sample in figure(sample).map { (time: sample.time, count: $0) } }) else {
+    func rate(_ metric: (MemberMetrics) -> Double?) -> Reading {
+        guard let points = self.points({ sample in metric(sample).map { (time: sample.time, count: $0) } }) else {
             return .missing
         }
         guard let middle = points.middle, let first = points.first, points.last.count >= middle.count,
@@ -56,8 +56,8 @@ extension FigureHistory {
     }
 
     /// What rises and falls.
-    func level(_ figure: (MemberFigures) -> Double?) -> Reading {
-        let known = self.known(figure)
+    func level(_ metric: (MemberMetrics) -> Double?) -> Reading {
+        let known = self.known(metric)
         guard let last = known.last else { return .missing }
         guard let begin = known.lastIndex(where: { last.time - $0.time >= Self.readingSpan }) else { return .early }
         let values = known[begin...].map(\.value)
@@ -65,8 +65,8 @@ extension FigureHistory {
     }
 
     /// A figure with its times, oldest first; nothing where the member tells it no longer.
-    func known(_ figure: (MemberFigures) -> Double?) -> [(time: Timestamp, value: Double)] {
-        let known = self.samples.compactMap { sample in figure(sample).map { (time: sample.time, value: $0) } }
+    func known(_ metric: (MemberMetrics) -> Double?) -> [(time: Timestamp, value: Double)] {
+        let known = self.samples.compactMap { sample in metric(sample).map { (time: sample.time, value: $0) } }
         return known.last.map { self.isRecent($0.time) } ?? false ? known : []
     }
 
@@ -77,11 +77,11 @@ extension FigureHistory {
 
     /// A figure as it is, as it was a minute ago, and as it was when the readings begin.
     private func points<Value>(
-        _ figure: (MemberFigures) -> Value?
+        _ metric: (MemberMetrics) -> Value?
     ) -> (last: Value, middle: Value?, first: Value?)? {
         var points: (time: Timestamp, last: Value, middle: Value?)?
         for sample in self.samples.reversed() {
-            guard let value = figure(sample) else { continue }
+            guard let value = metric(sample) else { continue }
             guard let known = points else {
                 guard self.isRecent(sample.time) else { return nil }
                 points = (sample.time, value, nil)
@@ -95,8 +95,8 @@ extension FigureHistory {
     }
 }
 
-/// Figures as messages have them.
-enum FigureText {
+/// Formats measurements for messages.
+enum MetricText {
     /// `0.4 ms`, `180 ms`, `1.5 s`
     static func time(_ seconds: Double) -> String {
         seconds < 1 ? "\(Self.number(seconds * 1000)) ms" : "\(Self.number(seconds)) s"

@@ -58,13 +58,13 @@ extension TroubleView {
         }
         guard let worst = slow.worst else { return nil }
         let others = self.values.filter { !slow.contains($0) }
-        let time = FigureText.time(worst.value)
+        let time = MetricText.time(worst.value)
         let place = self.whereabouts(of: worst.member)
         let message: String
         if let best = others.worst {
             message =
-                "\(what) takes \(time) at the 99th percentile on \(FigureText.list(slow.names)), and "
-                + "\(FigureText.time(best.value)) on the others: the disk there is slow, or something else keeps it busy. "
+                "\(what) takes \(time) at the 99th percentile on \(MetricText.list(slow.names)), and "
+                + "\(MetricText.time(best.value)) on the others: the disk there is slow, or something else keeps it busy. "
                 + "See what does: iostat -x 5\(place), and pidstat -d 5"
         } else {
             message =
@@ -104,12 +104,12 @@ extension TroubleView {
             let own = links.filter { $0.ends.contains(member) }
             return own.count > 1 && own.allSatisfy { $0.time >= limit }
         }
-        let time = FigureText.time(worst.time)
+        let time = MetricText.time(worst.time)
         let next = "See whether packets are lost, or the link is full: ping -c 100, and ip -s link, between their machines"
         let ends = worst.ends.sorted { $0.naturallyPrecedes($1) }
         if lone.count == 1 {
             let rest = links.filter { !$0.ends.contains(lone[0]) }.map(\.time).max()
-            let others = rest.map { ", and \(FigureText.time($0)) between the others" } ?? ""
+            let others = rest.map { ", and \(MetricText.time($0)) between the others" } ?? ""
             return FoundTrouble(
                 reason: "SlowMember",
                 message: "A round trip to \(lone[0]) often takes \(time)\(others): its network is slow, or "
@@ -119,7 +119,7 @@ extension TroubleView {
         let named = Set(slow.flatMap(\.ends)).sorted { $0.naturallyPrecedes($1) }
         return FoundTrouble(
             reason: "SlowLinks",
-            message: "A round trip between \(FigureText.list(ends)) often takes \(time): the network is slow, "
+            message: "A round trip between \(MetricText.list(ends)) often takes \(time): the network is slow, "
                 + "or loses packets. \(next)",
             members: named, value: worst.time)
     }
@@ -139,7 +139,7 @@ extension TroubleView {
     }
 }
 
-extension FigureHistory {
+extension MetricsHistory {
     fileprivate var roundTrips: Reading {
         let readings = Set(self.samples.flatMap(\.roundTrips.keys)).sorted().map { self.roundTrip(to: $0) }
         return readings.first(where: \.isHeld) ?? readings.first ?? .missing

@@ -20,15 +20,15 @@ extension TroubleKind {
             if let worst = near.worst {
                 return FoundTrouble(
                     reason: "QuotaNear",
-                    message: "The database of \(worst.member) has \(FigureText.percent(worst.value)) of its quota; at the "
+                    message: "The database of \(worst.member) has \(MetricText.percent(worst.value)) of its quota; at the "
                         + "quota the cluster refuses writes. \(next)",
                     members: [worst.member], value: worst.value)
             }
             return view.forecast({ $0.databaseBytes }, end: { $0.quotaBytes }, besides: fragmented) { member, growth, end in
                 FoundTrouble(
                     reason: "QuotaForecast",
-                    message: "The database of \(member) grows by \(FigureText.bytes(growth)) an hour, and reaches its quota in "
-                        + "\(FigureText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
+                    message: "The database of \(member) grows by \(MetricText.bytes(growth)) an hour, and reaches its quota in "
+                        + "\(MetricText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
         })
@@ -56,12 +56,12 @@ extension TroubleKind {
             // They count towards it, and nothing else has to be done about it.
             let share = latest?.quotaShare ?? 0
             let isNear = share >= 0.8
-            let quota = isNear ? "The file has \(FigureText.percent(share)) of its quota; at that writes are refused. " : ""
+            let quota = isNear ? "The file has \(MetricText.percent(share)) of its quota; at that writes are refused. " : ""
             return FoundTrouble(
                 reason: "FreePages",
                 message:
-                    "\(FigureText.percent(worst.value)) of the database of \(worst.member) are free pages "
-                    + "(\(FigureText.bytes(bytes))), as is usual after many deleted keys were compacted. \(quota)\(next)",
+                    "\(MetricText.percent(worst.value)) of the database of \(worst.member) are free pages "
+                    + "(\(MetricText.bytes(bytes))), as is usual after many deleted keys were compacted. \(quota)\(next)",
                 members: free.names, value: worst.value)
         })
 
@@ -75,15 +75,15 @@ extension TroubleKind {
             if let least = full.min(by: { $0.history.free < $1.history.free }), view.values.names.contains(least.member) {
                 return FoundTrouble(
                     reason: "LittleSpace",
-                    message: "The volume of \(least.member) has \(FigureText.bytes(least.history.free)) left. A member without "
+                    message: "The volume of \(least.member) has \(MetricText.bytes(least.history.free)) left. A member without "
                         + "space stops. \(next)",
                     members: full.map(\.member), value: least.history.free)
             }
             return view.forecast({ $0.diskUsedBytes }, end: { $0.diskBytes }) { member, growth, end in
                 FoundTrouble(
                     reason: "SpaceForecast",
-                    message: "The volume of \(member) fills by \(FigureText.bytes(growth)) an hour, and is full in "
-                        + "\(FigureText.span(end)), at \(view.input.now + .seconds(Int64(end))). \(next)",
+                    message: "The volume of \(member) fills by \(MetricText.bytes(growth)) an hour, and is full in "
+                        + "\(MetricText.span(end)), at \(view.input.now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
         })
@@ -99,7 +99,7 @@ extension TroubleKind {
             let count = view.input.cluster.spec.options.snapshotCount
             return FoundTrouble(
                 reason: "LargeLog",
-                message: "The log of \(worst.member) has \(FigureText.bytes(worst.value)); about 320 MiB are usual. Members "
+                message: "The log of \(worst.member) has \(MetricText.bytes(worst.value)); about 320 MiB are usual. Members "
                     + "keep what came after their last snapshot, which they make every \(count) entries: with large values "
                     + "that is much. Lower spec.options.snapshotCount, or see why old segments stay: quorate logs "
                     + view.input.cluster.metadata.name,
@@ -107,7 +107,7 @@ extension TroubleKind {
         })
 }
 
-extension MemberFigures {
+extension MemberMetrics {
     fileprivate var quotaShare: Double? {
         guard let bytes = self.databaseBytes, let quota = self.quotaBytes, quota > 0 else { return nil }
         return bytes / quota
@@ -125,14 +125,14 @@ extension MemberFigures {
     }
 }
 
-extension FigureHistory {
+extension MetricsHistory {
     fileprivate var free: Double { self.latest?.diskFreeBytes ?? .infinity }
 }
 
 extension TroubleView {
     /// On a large volume a small share is still much.
-    fileprivate func isFull(_ figures: MemberFigures?) -> Bool {
-        guard let free = figures?.diskFreeBytes, let size = figures?.diskBytes, size > 0 else { return false }
+    fileprivate func isFull(_ metrics: MemberMetrics?) -> Bool {
+        guard let free = metrics?.diskFreeBytes, let size = metrics?.diskBytes, size > 0 else { return false }
         let ease = self.wasTrue ? 1.4 : 1
         return free < 0.05 * size * ease && free < Double(10 << 30) * ease
     }
@@ -145,7 +145,7 @@ extension TroubleView {
     ///   - others: Members that are not looked at.
     ///   - words: Of the member, the growth in an hour, and the seconds that are left.
     fileprivate func forecast(
-        _ used: (MemberFigures) -> Double?, end: (MemberFigures) -> Double?, besides others: [String] = [],
+        _ used: (MemberMetrics) -> Double?, end: (MemberMetrics) -> Double?, besides others: [String] = [],
         _ words: (String, Double, Double) -> FoundTrouble
     ) -> FoundTrouble? {
         var first: (member: String, growth: Double, left: Double)?
@@ -161,14 +161,14 @@ extension TroubleView {
     }
 }
 
-extension FigureHistory {
+extension MetricsHistory {
     /// What growth is looked for in, in seconds.
     private static let growthSpans: [Double] = [1200, 3600, 14_400]
 
     /// How much a figure grows in a second, over each span up to now: in every quarter of it. So neither a leap, as a restore
     /// makes, nor what has ended says anything of what comes.
-    fileprivate func growths(_ figure: (MemberFigures) -> Double?) -> [(rate: Double, span: Double)] {
-        let all = self.known(figure)
+    fileprivate func growths(_ metric: (MemberMetrics) -> Double?) -> [(rate: Double, span: Double)] {
+        let all = self.known(metric)
         guard let last = all.last else { return [] }
         return Self.growthSpans.compactMap { most in
             let known = all.drop { (last.time - $0.time).inSeconds > most }

@@ -19,7 +19,7 @@ public struct TroubleKind: Sendable {
     ///   - read: What it is found by, of one member.
     ///   - judge: Finds it in what was read.
     init(
-        _ type: String, _ summary: String, advice: String, read: @escaping @Sendable (FigureHistory) -> Reading,
+        _ type: String, _ summary: String, advice: String, read: @escaping @Sendable (MetricsHistory) -> Reading,
         judge: @escaping @Sendable (TroubleView) -> FoundTrouble?
     ) {
         self.type = type
@@ -44,14 +44,14 @@ public struct TroubleKind: Sendable {
 /// What troubles are found in.
 public struct TroubleInput: Sendable {
     /// By the member's name.
-    public var histories: [String: FigureHistory]
+    public var histories: [String: MetricsHistory]
     /// With the conditions as they were: a trouble that was there ends with a margin.
     public var cluster: EtcdCluster
     public var now: Timestamp
     /// What the comparisons of members' data have shown.
     public var data = DataCheck()
 
-    public init(histories: [String: FigureHistory], cluster: EtcdCluster, now: Timestamp) {
+    public init(histories: [String: MetricsHistory], cluster: EtcdCluster, now: Timestamp) {
         self.histories = histories
         self.cluster = cluster
         self.now = now
@@ -61,7 +61,7 @@ public struct TroubleInput: Sendable {
     static let patience: Duration = .seconds(120)
 
     /// The histories that reach up to now, sorted by the member's name.
-    var current: [(member: String, history: FigureHistory)] {
+    var current: [(member: String, history: MetricsHistory)] {
         let current = self.histories.filter { _, history in
             history.latest.map { self.now - $0.time < Self.patience } ?? false
         }
@@ -114,7 +114,7 @@ struct TroubleView {
         var value: Double
     }
 
-    init(_ type: String, _ input: TroubleInput, _ read: (FigureHistory) -> Reading) {
+    init(_ type: String, _ input: TroubleInput, _ read: (MetricsHistory) -> Reading) {
         self.input = input
         self.wasTrue = input.wasTrue(type)
         self.values = Self.values(of: input, wasTrue: self.wasTrue, read)
@@ -124,12 +124,12 @@ struct TroubleView {
     var margin: Double { self.wasTrue ? 0.7 : 1 }
 
     /// The same of other figures.
-    func values(_ read: (FigureHistory) -> Reading) -> [MemberValue] {
+    func values(_ read: (MetricsHistory) -> Reading) -> [MemberValue] {
         Self.values(of: self.input, wasTrue: self.wasTrue, read)
     }
 
     private static func values(
-        of input: TroubleInput, wasTrue: Bool, _ read: (FigureHistory) -> Reading
+        of input: TroubleInput, wasTrue: Bool, _ read: (MetricsHistory) -> Reading
     ) -> [MemberValue] {
         input.current.compactMap { member, history in
             guard case .held(let low, let high) = read(history) else { return nil }

@@ -50,7 +50,7 @@ struct MemberHTTP: Sendable {
         } else {
             let (meter, peers) = (self.meter, self.peers)
             message = .metrics { member, calls in
-                let text = MetricsText.all(member, calls, meter.figures, peers.figures)
+                let text = MetricsText.all(member, calls, meter.stats, peers.stats)
                 respond(HTTP1Response(.ok, "text/plain; version=0.0.4; charset=utf-8", text))
             }
         }

@@ -4,7 +4,7 @@ internal import MemberCore
 
 /// How long the disk takes for what a member waits for.
 final class DiskMeter: Sendable {
-    struct Figures: Sendable, Hashable {
+    struct Stats: Sendable, Hashable {
         var logSync = Histogram(from: 0.001, count: 14)
         var databaseCommit = Histogram(from: 0.001, count: 14)
         var logBytes: UInt64 = 0
@@ -19,7 +19,7 @@ final class DiskMeter: Sendable {
     }
 
     private let clock: any WallClock
-    private let state = Mutex<(figures: Figures, commit: Commit?)>((Figures(), nil))
+    private let state = Mutex<(stats: Stats, commit: Commit?)>((Stats(), nil))
 
     /// Told of syncs that took long.
     private let note: @Sendable (Chronicle.Event) -> Void
@@ -29,12 +29,12 @@ final class DiskMeter: Sendable {
         self.note = note
     }
 
-    var figures: Figures { self.state.withLock { $0.figures } }
+    var stats: Stats { self.state.withLock { $0.stats } }
 
     fileprivate func wrote(_ bytes: Int, at offset: Int64, to kind: MeteredFile.Kind) {
         self.state.withLock { state in
             switch kind {
-            case .log: state.figures.logBytes += UInt64(bytes)
+            case .log: state.stats.logBytes += UInt64(bytes)
             case .database:
                 if state.commit == nil { state.commit = Commit(began: self.clock.uptime(), offset: offset) }
             }
@@ -48,14 +48,14 @@ final class DiskMeter: Sendable {
         if end - begin >= Chronicle.slowSync { self.note(.synced(kind == .log ? .log : .database, took: end - begin)) }
         self.state.withLock { state in
             switch kind {
-            case .log: state.figures.logSync.observe(end - begin)
+            case .log: state.stats.logSync.observe(end - begin)
             case .database:
                 guard var commit = state.commit else { return }
                 // A commit begins with pages, which never stand at 0, and ends with its second sync: that of the pages comes
                 // first, that of the meta page after it.
                 commit.syncs += 1
                 state.commit = commit.offset == 0 || commit.syncs == 2 ? nil : commit
-                if commit.offset > 0, commit.syncs == 2 { state.figures.databaseCommit.observe(end - commit.began) }
+                if commit.offset > 0, commit.syncs == 2 { state.stats.databaseCommit.observe(end - commit.began) }
             }
         }
     }

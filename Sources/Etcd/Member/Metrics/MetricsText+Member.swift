@@ -6,7 +6,7 @@ internal import MemberCore
 extension MetricsText {
     /// All of a member's metrics, by etcd's own names.
     static func all(
-        _ member: MemberFigures, _ calls: CallCounts, _ disk: DiskMeter.Figures, _ peers: PeerMeter.Figures
+        _ member: MemberStats, _ calls: CallCounts, _ disk: DiskMeter.Stats, _ peers: PeerMeter.Stats
     ) -> String {
         var text = MetricsText()
         text.addServer(member)
@@ -16,11 +16,11 @@ extension MetricsText {
         text.addDisk(disk)
         text.addPeers(peers, of: member.memberID)
         text.addCalls(calls)
-        text.addProcess(ProcessFigures())
+        text.addProcess(ProcessStats())
         return text.text
     }
 
-    private mutating func addServer(_ member: MemberFigures) {
+    private mutating func addServer(_ member: MemberStats) {
         let counts = member.counts
         self.gauge("etcd_server_has_leader", "Whether there is a leader.", member.leader != 0 ? 1 : 0)
         self.gauge("etcd_server_is_leader", "Whether this member leads.", member.leader == member.memberID ? 1 : 0)
@@ -53,7 +53,7 @@ extension MetricsText {
     }
 
     /// What members tell since etcd 3.6.
-    mutating func addLevel(_ member: MemberFigures) {
+    mutating func addLevel(_ member: MemberStats) {
         self.family(
             "etcd_server_feature_enabled", .gauge, "Whether a feature is on.",
             member.features.map { ([("name", $0.name), ("stage", "ALPHA")], $0.isOn ? 1 : 0) })
@@ -82,7 +82,7 @@ extension MetricsText {
         self.family("etcd_server_healthchecks_total", .counter, "How often each check was made.", totals)
     }
 
-    private mutating func addStore(_ member: MemberFigures) {
+    private mutating func addStore(_ member: MemberStats) {
         let counts = member.store
         self.gauge("etcd_mvcc_db_total_size_in_bytes", "Bytes of the database.", Double(member.databaseBytes))
         let inUse = Double(member.databaseBytesInUse)
@@ -109,15 +109,15 @@ extension MetricsText {
         self.counter("etcd_debugging_lease_renewed_total", "Leases renewed.", counts.leasesRenewed)
     }
 
-    private mutating func addDisk(_ disk: DiskMeter.Figures) {
+    private mutating func addDisk(_ disk: DiskMeter.Stats) {
         self.histogram("etcd_disk_wal_fsync_duration_seconds", "How long the log's syncs took.", disk.logSync)
         let commits = disk.databaseCommit
         self.histogram("etcd_disk_backend_commit_duration_seconds", "How long the database's commits took.", commits)
         self.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.", Double(disk.logBytes))
     }
 
-    mutating func addPeers(_ figures: PeerMeter.Figures, of member: UInt64) {
-        let peers = figures.peers.sorted { $0.key < $1.key }.map { (id: String($0.key, radix: 16), peer: $0.value) }
+    mutating func addPeers(_ stats: PeerMeter.Stats, of member: UInt64) {
+        let peers = stats.peers.sorted { $0.key < $1.key }.map { (id: String($0.key, radix: 16), peer: $0.value) }
         func samples(_ label: String, _ value: (PeerMeter.Peer) -> UInt64) -> Samples {
             peers.map { ([(label, $0.id)], Double(value($0.peer))) }
         }
@@ -137,13 +137,13 @@ extension MetricsText {
         self.family(
             network + "disconnected_peers_total", .counter, "How often the last connection to a peer was lost.",
             peers.map { ([("Local", local), ("Remote", $0.id)], Double($0.peer.disconnections)) })
-        let late = figures.lateHeartbeats
+        let late = stats.lateHeartbeats
         self.counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that this leader sent too late.", late)
-        let snapshots = figures.snapshots
+        let snapshots = stats.snapshots
         self.histogram("etcd_disk_backend_snapshot_duration_seconds", "How long the database was read to be sent.", snapshots)
     }
 
-    private mutating func addProcess(_ process: ProcessFigures) {
+    private mutating func addProcess(_ process: ProcessStats) {
         func add(_ name: String, _ help: String, _ value: Double?, _ kind: Kind = .gauge) {
             if let value { self.family(name, kind, help, [([], value)]) }
         }

@@ -21,7 +21,7 @@ final class PeerMeter: Sendable {
         var roundTrip = Histogram(from: 0.0001, count: 16)
     }
 
-    struct Figures: Sendable, Hashable {
+    struct Stats: Sendable, Hashable {
         var peers: [UInt64: Peer] = [:]
         /// Heartbeats sent later than twice their interval after the one before.
         var lateHeartbeats: UInt64 = 0
@@ -30,7 +30,7 @@ final class PeerMeter: Sendable {
     }
 
     private struct State {
-        var figures = Figures()
+        var stats = Stats()
         /// The last one to each peer. Those of another term are of another time as the leader.
         var heartbeats: [UInt64: (term: UInt64, sent: Duration)] = [:]
     }
@@ -40,15 +40,15 @@ final class PeerMeter: Sendable {
 
     init(heartbeatInterval: Duration) { self.heartbeatInterval = heartbeatInterval }
 
-    var figures: Figures { self.state.withLock { $0.figures } }
+    var stats: Stats { self.state.withLock { $0.stats } }
 
     // MARK: Peers
 
-    func add(_ id: UInt64) { self.state.withLock { $0.figures.peers[id] = $0.figures.peers[id] ?? Peer() } }
+    func add(_ id: UInt64) { self.state.withLock { $0.stats.peers[id] = $0.stats.peers[id] ?? Peer() } }
 
     func remove(_ id: UInt64) {
         self.state.withLock { state in
-            state.figures.peers[id] = nil
+            state.stats.peers[id] = nil
             state.heartbeats[id] = nil
         }
     }
@@ -56,8 +56,8 @@ final class PeerMeter: Sendable {
     /// Nothing for who is no peer, or none any more.
     private func change(_ id: UInt64, _ body: (inout Peer) -> Void) {
         self.state.withLock { state in
-            guard let index = state.figures.peers.index(forKey: id) else { return }
-            body(&state.figures.peers.values[index])
+            guard let index = state.stats.peers.index(forKey: id) else { return }
+            body(&state.stats.peers.values[index])
         }
     }
 
@@ -94,12 +94,12 @@ final class PeerMeter: Sendable {
                 if let last = state.heartbeats[message.to], last.term == message.term,
                     uptime - last.sent > self.heartbeatInterval * 2
                 {
-                    state.figures.lateHeartbeats += 1
+                    state.stats.lateHeartbeats += 1
                 }
                 state.heartbeats[message.to] = (message.term, uptime)
             }
         }
     }
 
-    func closedSnapshot(after duration: Duration) { self.state.withLock { $0.figures.snapshots.observe(duration) } }
+    func closedSnapshot(after duration: Duration) { self.state.withLock { $0.stats.snapshots.observe(duration) } }
 }

@@ -23,7 +23,7 @@ enum MemberMessage: Sendable {
     /// Nil: there was no time to look at it.
     case passwordChecked(PasswordCheck, isRight: Bool?)
     case probe(HealthProbe, HealthProbes.Respond)
-    case metrics(@Sendable (MemberFigures, CallCounts) -> Void)
+    case metrics(@Sendable (MemberStats, CallCounts) -> Void)
     case version(@Sendable (HTTP1Response) -> Void)
     /// From peers.
     case peer([RaftMessage])

@@ -158,8 +158,8 @@ struct MemberThread: ~Copyable {
         case .snapshot(let call, let sender): try self.send(sender, call, &batch)
         case .probe(let probe, let respond): self.begin(probe, respond, &events)
         case .metrics(let respond):
-            let figures = self.figures
-            self.server.countCalls { respond(figures, $0) }
+            let stats = self.stats
+            self.server.countCalls { respond(stats, $0) }
         case .version(let respond):
             respond(HTTP1Response(.ok, "application/json", String(decoding: self.core.version.json(), as: UTF8.self)))
         case .peer(let messages): for message in messages { events.append(.message(message)) }
@@ -326,11 +326,11 @@ struct MemberThread: ~Copyable {
         }
     }
 
-    private var figures: MemberFigures {
-        var figures = self.core.figures
-        figures.watchStreams = self.watches.count
-        figures.health = self.health
-        return figures
+    private var stats: MemberStats {
+        var stats = self.core.stats
+        stats.watchStreams = self.watches.count
+        stats.health = self.health
+        return stats
     }
 }
 

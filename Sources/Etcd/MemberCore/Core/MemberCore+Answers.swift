@@ -55,31 +55,31 @@ extension MemberCore {
     }
 
     /// What metrics tell of this member; its server knows the rest.
-    package var figures: MemberFigures {
-        var figures = MemberFigures()
-        figures.level = self.configuration.level
-        figures.features = self.configuration.features
-        figures.members = self.store.members.map(\.id)
-        figures.removedMembers = self.store.removedMembers
-        figures.memberID = self.identity.memberID
-        figures.leader = self.leader
-        figures.isLearner = self.isLearner
-        figures.committed = self.raft.committed
-        figures.applied = self.store.appliedIndex
-        figures.pending = self.proposals.count
-        figures.counts = self.counts
-        figures.clusterVersion = self.store.clusterVersion
-        figures.quotaBytes = self.files.quotaBytes
-        figures.databaseBytes = self.files.sizeBytes
-        figures.databaseBytesInUse = self.files.inUseBytes
-        figures.store = self.store.counts
-        figures.alarms = self.store.alarms
-        figures.revision = self.store.revision
-        figures.compactRevision = self.store.compactRevision
-        figures.watches = self.store.watchCount
-        figures.slowWatches = self.store.slowWatchCount
-        figures.waitingWatches = self.store.waitingWatchCount
-        return figures
+    package var stats: MemberStats {
+        var stats = MemberStats()
+        stats.level = self.configuration.level
+        stats.features = self.configuration.features
+        stats.members = self.store.members.map(\.id)
+        stats.removedMembers = self.store.removedMembers
+        stats.memberID = self.identity.memberID
+        stats.leader = self.leader
+        stats.isLearner = self.isLearner
+        stats.committed = self.raft.committed
+        stats.applied = self.store.appliedIndex
+        stats.pending = self.proposals.count
+        stats.counts = self.counts
+        stats.clusterVersion = self.store.clusterVersion
+        stats.quotaBytes = self.files.quotaBytes
+        stats.databaseBytes = self.files.sizeBytes
+        stats.databaseBytesInUse = self.files.inUseBytes
+        stats.store = self.store.counts
+        stats.alarms = self.store.alarms
+        stats.revision = self.store.revision
+        stats.compactRevision = self.store.compactRevision
+        stats.watches = self.store.watchCount
+        stats.slowWatches = self.store.slowWatchCount
+        stats.waitingWatches = self.store.waitingWatchCount
+        return stats
     }
 
     private func withTerm(_ response: RangeResponse) -> RangeResponse {

@@ -66,7 +66,7 @@ struct ObjectPush {
         guard let after = after as? EtcdCluster, document.hasStatus, let status = document["status"] else { return true }
         let plain = after.document.setting("status", status)
         guard var before = try? EtcdCluster(document: plain, file: "").status else { return true }
-        if before.withoutFigures != after.status.withoutFigures { return true }
+        if before.withoutMeasurements != after.status.withoutMeasurements { return true }
         // The controller stores new messages at most every ten seconds, and nothing would send them later.
         if before.messages != after.status.messages { return true }
         before.backup.recoveryWindow = after.status.backup.recoveryWindow

@@ -51,7 +51,7 @@ package final class PushedStore: Sendable {
 
     static let attempts = 5
     /// How long figures of a status wait for company.
-    private static let figuresPause: Duration = .seconds(300)
+    private static let metricsInterval: Duration = .seconds(300)
 
     let store: any StoreClient
     let namespace: String
@@ -215,7 +215,7 @@ package final class PushedStore: Sendable {
         guard let known = self.state.withLock({ $0.known[write.key] }) else {
             throw KubernetesError(.conflict, "the objects in Kubernetes are not known")
         }
-        let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.figuresPause } ?? false
+        let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.metricsInterval } ?? false
         let push = ObjectPush(from: before, to: after, in: known.document, isFresh: isFresh)
         if before.spec != after.spec { after.metadata.annotations[SpecRefusal.annotation] = nil }
         var document = known.document

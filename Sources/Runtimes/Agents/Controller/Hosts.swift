@@ -142,7 +142,7 @@ public final class Hosts: Runtime {
         for result in found { all += try result.get() }
         // One name on two machines: the member was replaced while one of them did not answer.
         var members: [String: MemberProcess] = [:]
-        for member in all where members[member.place.name].map({ $0.isUnseen }) ?? true {
+        for member in all where members[member.place.name].map({ $0.isUnreachable }) ?? true {
             members[member.place.name] = member
         }
         return members.values.sorted { $0.place.name < $1.place.name }
@@ -171,7 +171,7 @@ public final class Hosts: Runtime {
         let known = await self.remembered(cluster, on: machine)
         return known.map { member in
             var member = member
-            member.isUnseen = true
+            member.isUnreachable = true
             return member
         }
     }

@@ -61,7 +61,7 @@ package struct MemberLocationsRecord: StoredObject {
         members.map { member in
             var member = member
             member.startedAt = nil
-            member.lastWords = nil
+            member.lastOutput = nil
             member.ending = nil
             member.installed = nil
             member.clients = nil

@@ -179,23 +179,23 @@ struct FleetFigures {
     ///   - days: An even number.
     ///   - rest: For how long.
     static func measure(_ count: Int, snapshots: Int, days: Int, rest: Duration) async throws -> FleetFigures {
-        var figures = FleetFigures()
+        var metrics = FleetFigures()
         let fleet = try await Fleet(of: count, snapshots: snapshots)
         try await fleet.live(days: 0..<days / 2)
-        figures.halfway = Double(try fleet.sizes().database)
+        metrics.halfway = Double(try fleet.sizes().database)
         try await fleet.live(days: days / 2..<days)
         let sizes = try fleet.sizes()
-        (figures.database, figures.log) = (Double(sizes.database), Double(sizes.log))
+        (metrics.database, metrics.log) = (Double(sizes.database), Double(sizes.log))
         // What the last hour left to do is done by now, and the figures of status are stored.
         let step = Duration.milliseconds(250)
         for _ in 0..<8 { try await fleet.tick(step) }
         let before = self.cpuSeconds()
         for _ in 0..<Int(rest / step) { try await fleet.tick(step) }
-        figures.cpu = (self.cpuSeconds() - before) * (.seconds(60) / rest)
-        figures.memory = try self.resident()
-        figures.reaction = try await fleet.reaction()
+        metrics.cpu = (self.cpuSeconds() - before) * (.seconds(60) / rest)
+        metrics.memory = try self.resident()
+        metrics.reaction = try await fleet.reaction()
         try await fleet.end()
-        return figures
+        return metrics
     }
 
     /// Of this process, user and system.

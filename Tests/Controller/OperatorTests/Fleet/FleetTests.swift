@@ -6,7 +6,7 @@ import Testing
 @Suite("Fleets", .serialized)
 struct FleetTests {
     /// Measures in a child process, so that CPU and memory are the fleet's alone.
-    private static func figures(_ count: Int, snapshots: Int, days: Int, restSeconds: Int) async throws -> FleetFigures {
+    private static func metrics(_ count: Int, snapshots: Int, days: Int, restSeconds: Int) async throws -> FleetFigures {
         let result = await #expect(processExitsWith: .success, observing: [\.standardOutputContent]) {
             [count = count as Int, snapshots = snapshots as Int, days = days as Int, seconds = restSeconds as Int] in
             print(try await FleetFigures.measure(count, snapshots: snapshots, days: days, rest: .seconds(seconds)).line)
@@ -46,9 +46,9 @@ struct FleetTests {
         print("| \(columns.joined(separator: " | ")) |")
         print("| --- | --- | --- | --- | --- | --- | --- |")
         for size in Self.sizes {
-            let figures = try await Self.figures(size, snapshots: 20, days: 30, restSeconds: 60)
+            let metrics = try await Self.metrics(size, snapshots: 20, days: 30, restSeconds: 60)
             let cells = [
-                figures.cpu, figures.memory, figures.reaction, figures.halfway / 1e6, figures.database / 1e6, figures.log / 1e6,
+                metrics.cpu, metrics.memory, metrics.reaction, metrics.halfway / 1e6, metrics.database / 1e6, metrics.log / 1e6,
             ]
             print("| \(([String(size)] + cells.map { String(($0 * 10).rounded() / 10) }).joined(separator: " | ")) |")
         }

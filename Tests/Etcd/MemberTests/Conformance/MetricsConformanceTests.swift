@@ -131,9 +131,9 @@ struct MetricsConformanceTests {
 
     @Test("The cluster's version has no patch")
     func version() {
-        var member = MemberFigures()
+        var member = MemberStats()
         member.clusterVersion = "3.5.0"
-        let text = MetricsText.all(member, CallCounts(), DiskMeter.Figures(), PeerMeter.Figures())
+        let text = MetricsText.all(member, CallCounts(), DiskMeter.Stats(), PeerMeter.Stats())
         #expect(text.contains("\netcd_cluster_version{cluster_version=\"3.5\"} 1\n"))
     }
 

@@ -43,7 +43,7 @@ struct ServedReleaseTests {
 
     @Test("Members that are there and that were removed")
     func knownPeers() {
-        var member = MemberFigures()
+        var member = MemberStats()
         member.memberID = 0xA
         (member.members, member.removedMembers) = ([0xB, 0xA], [0xC])
         var text = MetricsText()

@@ -21,7 +21,7 @@ extension DecisionBuilder {
                 self.operation?.step = .forget
                 return self.act(.forget, why: "The cluster never had a member.")
             }
-            self.block("Delete", failure, until: self.isInPods ? Self.sightOfPods : "the machine's processes can be seen")
+            self.block("Delete", failure, until: self.isInPods ? Self.podsObservable : "the machine's processes can be seen")
             return self.wait(failure, for: .seconds(1))
         }
         // Kubernetes first takes the owner off the pods, and then removes its finalizer.
@@ -108,14 +108,14 @@ extension DecisionBuilder {
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
     }
 
-    private static let sightOfPods = "Kubernetes lists the pods and claims"
+    private static let podsObservable = "Kubernetes lists the pods and claims"
 
     /// Waits while the machine cannot be read: an empty answer proves nothing.
-    mutating func waitForSight() -> RuleResult? {
+    mutating func waitForObservation() -> RuleResult? {
         guard let failure = self.input.observed.runtimeFailure else { return nil }
         self.block(
             "Everything", failure,
-            until: self.isInPods ? Self.sightOfPods : "the machine's processes and directories can be read")
+            until: self.isInPods ? Self.podsObservable : "the machine's processes and directories can be read")
         return self.wait(failure, for: .seconds(1))
     }
 }

@@ -11,7 +11,7 @@ public struct Absences: Sendable, Hashable {
     /// Members that do not answer, by name.
     private(set) var silent: [String: Silence] = [:]
     /// For how long the machines or pods of members have been out of sight, by the member's name.
-    private(set) var unseen: [String: Duration] = [:]
+    private(set) var unreachable: [String: Duration] = [:]
 
     /// How long quorum or a machine may be out of sight before that is told: one call that took too long says nothing.
     static let patience = Duration.seconds(3)
@@ -27,11 +27,11 @@ public struct Absences: Sendable, Hashable {
 
     /// - Parameters:
     ///   - view: Nil when the cluster could not be observed: then every duration starts again from zero.
-    ///   - unseen: The members that are out of sight, whatever else is known.
+    ///   - unreachable: The members that are out of sight, whatever else is known.
     ///   - busy: A member that is not expected to respond, because it is being defragmented.
     ///   - restarts: When each member was last started.
     mutating func observe(
-        _ view: ClusterView?, unseen: [String], busy: String? = nil, _ restarts: [String: ClusterMemory.Attempt], now: Timestamp
+        _ view: ClusterView?, unreachable: [String], busy: String? = nil, _ restarts: [String: ClusterMemory.Attempt], now: Timestamp
     ) {
         let last = self.observedAt ?? now
         self.observedAt = now
@@ -40,8 +40,8 @@ public struct Absences: Sendable, Hashable {
         self.quorum = nil
         self.unhealthy = [:]
         self.silent = [:]
-        self.unseen = [:]
-        for member in unseen { self.unseen[member] = before.unseen[member].map { $0 + step } ?? .zero }
+        self.unreachable = [:]
+        for member in unreachable { self.unreachable[member] = before.unreachable[member].map { $0 + step } ?? .zero }
         guard let view else { return }
         if !view.isServing { self.quorum = before.quorum.map { $0 + step } ?? .zero }
         for member in view.members where member.name != busy {

@@ -135,12 +135,12 @@ extension DecisionBuilder {
         }
         if process.data == .lost { return self.removeLearner(name, id: entry.id, "its data is lost") }
         // Its node may never come back, and another one takes a new member.
-        let isAway = process.isUnseen || process.pid == nil && process.data == .present
+        let isAway = process.isUnreachable || process.pid == nil && process.data == .present
         if self.isInPods, isAway, let member, self.isOverdue(member) {
             return self.removeLearner(name, id: entry.id, "its pod has been away for too long")
         }
         // One that could never be started is kept: another would fail in the same way.
-        if process.pid != nil || process.isUnseen || process.data == .present,
+        if process.pid != nil || process.isUnreachable || process.data == .present,
             let silence = self.memory.absences.unhealthy[name]
         {
             if silence >= self.learnerTimeout {
@@ -223,7 +223,7 @@ extension DecisionBuilder {
     private mutating func clearPlace(_ name: String, label: String) -> RuleResult? {
         guard let process = self.view[name]?.process else { return self.endOperation("\(name) is gone.") }
         // A pod on a silent node is told to end when it is retired.
-        if process.pid != nil, !process.isUnseen {
+        if process.pid != nil, !process.isUnreachable {
             self.operation?.step = .stop
             return self.act(.stop(members: [name], grace: .seconds(5)), why: "\(name) is no longer a member.")
         }
@@ -245,7 +245,7 @@ extension DecisionBuilder {
     private func isOverdue(_ member: MemberView) -> Bool {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
-        if member.isUnseen, self.isDrained(member), !self.isInPods { return true }
+        if member.isUnreachable, self.isDrained(member), !self.isInPods { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter
     }
 
@@ -307,10 +307,10 @@ extension DecisionBuilder {
             let reason =
                 member.isLost
                 ? "its data is lost"
-                : member.isUnseen
-                    ? self.unseen(member.process?.place.host ?? "") : "it has not been healthy for too long"
+                : member.isUnreachable
+                    ? self.unreachable(member.process?.place.host ?? "") : "it has not been healthy for too long"
             // A member that is away may come back, and then counts; one that was removed does not.
-            if member.isUnseen, self.hasNoFreeHost {
+            if member.isUnreachable, self.hasNoFreeHost {
                 self.block("Replace \(member.name)", "no other machine is free", until: self.hostRemedy)
                 continue
             }
@@ -427,7 +427,7 @@ extension DecisionBuilder {
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
     mutating func stopForeign() -> RuleResult? {
         guard self.view.isQuorate else { return nil }
-        let foreign = self.view.members.filter { $0.isRunning && !$0.isUnseen && self.view.isForeign($0) }.map(\.name)
+        let foreign = self.view.members.filter { $0.isRunning && !$0.isUnreachable && self.view.isForeign($0) }.map(\.name)
         guard !foreign.isEmpty else { return nil }
         let names = foreign.joined(separator: ", ")
         self.event(
@@ -443,7 +443,7 @@ extension DecisionBuilder {
     /// done nothing yet, and begins anew.
     private mutating func makeRoom() -> RuleResult? {
         guard self.spec.runtime.hosts != nil, self.freeHost(besides: []) == nil,
-            let stray = self.view.members.first(where: { $0.process != nil && $0.entry == nil && !$0.isUnseen })
+            let stray = self.view.members.first(where: { $0.process != nil && $0.entry == nil && !$0.isUnreachable })
         else { return nil }
         guard self.memory.strays[stray.name] ?? 0 >= 3 else {
             return self.wait("\(stray.name) is not a member; looking once more.", for: .milliseconds(200))

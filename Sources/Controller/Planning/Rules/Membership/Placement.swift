@@ -77,7 +77,7 @@ extension DecisionBuilder {
     private var displaced: [MemberView] {
         // A pod goes to another node by itself, with its claim. Only a member that is alone needs another one first.
         if self.isInPods, self.spec.replicas > 1 { return [] }
-        let members = self.view.voters.filter { !$0.isUnseen && self.isDrained($0) }
+        let members = self.view.voters.filter { !$0.isUnreachable && self.isDrained($0) }
         return members.filter { $0.name != self.view.leader } + members.filter { $0.name == self.view.leader }
     }
 }

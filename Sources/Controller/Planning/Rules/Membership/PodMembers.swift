@@ -42,7 +42,7 @@ extension DecisionBuilder {
     }
 
     func awaitsPod(_ process: MemberProcess) -> Bool {
-        self.isInPods && process.isUnseen && process.pid == nil && process.data == .empty
+        self.isInPods && process.isUnreachable && process.pid == nil && process.data == .empty
     }
 
     /// Whether a voter is away that has its data, and counts again when it comes back.
@@ -57,7 +57,7 @@ extension DecisionBuilder {
     /// A new member whose pod is up, and that has not joined yet.
     var spare: String? {
         self.view.members.first {
-            $0.entry == nil && !$0.isRunning && !$0.isUnseen && !$0.isFormer && $0.process?.data == .empty
+            $0.entry == nil && !$0.isRunning && !$0.isUnreachable && !$0.isFormer && $0.process?.data == .empty
         }?.name
     }
 }

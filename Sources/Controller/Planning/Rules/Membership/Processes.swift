@@ -13,7 +13,7 @@ extension DecisionBuilder {
         var waiting = false
         for member in self.view.members {
             if member.isHealthy, self.memory.restarts[member.name] != nil { self.memory.restarts[member.name] = nil }
-            guard let process = member.process, !member.isRunning, !member.isUnseen, self.belongs(member) else { continue }
+            guard let process = member.process, !member.isRunning, !member.isUnreachable, self.belongs(member) else { continue }
             switch process.data {
             case .lost: continue
             case .empty where member.entry == nil: continue
@@ -31,7 +31,7 @@ extension DecisionBuilder {
             } else {
                 waiting = true
                 self.exitedMembers.insert(member.name)
-                let words = process.lastWords.map { ": \($0)" } ?? ""
+                let words = process.lastOutput.map { ": \($0)" } ?? ""
                 self.block(
                     "Start \(member.name)", "it ended by itself\(words)", until: "it is started again after a pause",
                     isTransient: true)
@@ -126,9 +126,9 @@ extension DecisionBuilder {
                 what, refusal, until: "\(self.versionRefusal == nil ? "that is fixed, or " : "")spec.engine names another")
             return nil
         }
-        let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnseen }
+        let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnreachable }
         // The others are a quorum without it, and a person may order just this because it hangs.
-        if sick.count == 1, sick[0].isRunning, !sick[0].isUnseen, self.isRestartRequested(sick[0]) {
+        if sick.count == 1, sick[0].isRunning, !sick[0].isUnreachable, self.isRestartRequested(sick[0]) {
             return self.restart(sick[0])
         }
         guard sick.isEmpty else {

@@ -58,7 +58,7 @@ extension DecisionBuilder {
     }
 
     /// How many members are out of sight whose data was never seen: it may be there.
-    private var unknown: Int { self.view.members.count { $0.isUnseen && !$0.isLearner && $0.process?.data == .empty } }
+    private var unknown: Int { self.view.members.count { $0.isUnreachable && !$0.isLearner && $0.process?.data == .empty } }
 
     /// Whether quorum is missing for so short a time that nothing follows: a call took too long, or a leader is being elected.
     /// Not so where too few voters are left that may still run.
@@ -66,7 +66,7 @@ extension DecisionBuilder {
         guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
             return false
         }
-        let left = self.view.voters.count { $0.isRunning || $0.isUnseen || $0.isAdopted }
+        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isAdopted }
         return missing < Absences.patience && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 
@@ -88,7 +88,7 @@ extension DecisionBuilder {
     private mutating func restartSilent(_ survivors: [MemberView]) -> RuleResult? {
         guard self.versionRefusal == nil else { return nil }
         for member in survivors
-        where member.isRunning && !member.isUnseen && self.longSilence(of: member)?.isAfterStart == false {
+        where member.isRunning && !member.isUnreachable && self.longSilence(of: member)?.isAfterStart == false {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             let action = Action.restart(member: start, changes: "as it is silent", grace: .seconds(5))
             let why = "There is no quorum, and \(member.name) does not answer."
@@ -114,7 +114,7 @@ extension DecisionBuilder {
 
     /// What brings members back whose data is there, if anything does.
     private func lossHint(_ survivors: [MemberView]) -> String {
-        let running = survivors.filter { $0.isRunning && !$0.isUnseen }
+        let running = survivors.filter { $0.isRunning && !$0.isUnreachable }
         let silent = running.filter { $0.response == nil && $0.refusal == nil }.map(\.name)
         if self.isLeaderMissed, running.count == self.view.voters.count, silent.isEmpty {
             return "All of them run, and do not hear each other: look at the network between their peer URLs. "

@@ -168,14 +168,14 @@ extension DecisionBuilder {
     private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?) {
         var restoration = self.restoration(of: choice, for: restore)
         // Its name must be free on machines that do not answer, too.
-        let unseen = self.view.members.filter(\.isUnseen).map(\.name) + self.view.abandoned
+        let unreachable = self.view.members.filter(\.isUnreachable).map(\.name) + self.view.abandoned
         let name = self.name
-        let free = (1...9).map { "\(name)-\($0)" }.first { !unseen.contains($0) } ?? "\(name)-1"
+        let free = (1...9).map { "\(name)-\($0)" }.first { !unreachable.contains($0) } ?? "\(name)-1"
         restoration.member = self.isInPods ? self.takeNames(1)[0] : free
-        if !unseen.isEmpty {
+        if !unreachable.isEmpty {
             self.event(
                 "MachinesMissing",
-                "\(unseen.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. What "
+                "\(unreachable.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. What "
                     + "clients still write there is lost; they are stopped when their \(self.whereabouts) are back.", .warning)
         }
         self.begin(

@@ -33,10 +33,10 @@ extension DecisionBuilder {
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
         if choice.resolved.usesSurvivors { report.summary += " The surviving members' logs were read for this plan." }
         report.summary += self.usersNote(of: choice)
-        let unseen = self.view.members.filter(\.isUnseen).map(\.name)
-        if !unseen.isEmpty {
+        let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
+        if !unreachable.isEmpty {
             report.summary +=
-                " \(unseen.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. If they "
+                " \(unreachable.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. If they "
                 + "run, clients may still write there, and that would be lost: fix the network first if you can."
         }
         restore.status.report = report

@@ -118,7 +118,7 @@ extension DecisionBuilder {
             return self.act(.makeAuthority(ends: self.now + tls.authorityLifetime, signs: true), why: why)
         }
         let outdated = self.places.filter { member in
-            guard member.process?.data != .lost, !member.isUnseen else { return false }
+            guard member.process?.data != .lost, !member.isUnreachable else { return false }
             guard self.mayIssue || member.process?.security?.usesIssuedFiles == true else { return false }
             guard let mark = member.process?.certificates else { return true }
             let isOld = mark.ends - self.now < tls.certificateLifetime / 3 && mark.ends < signer.ends
@@ -149,7 +149,7 @@ extension DecisionBuilder {
     mutating func restoreTrust() -> RuleResult? {
         let known = (self.input.observed.authorities ?? []).filter { $0.ends > self.now }.map { String($0.id.prefix(8)) }
         guard self.issuesCertificates, self.versionRefusal == nil, !known.isEmpty else { return self.waitForAccess() }
-        for member in self.places where member.isRunning && !member.isHealthy && !member.isUnseen {
+        for member in self.places where member.isRunning && !member.isHealthy && !member.isUnreachable {
             let files = [member.process?.security?.peerFiles, member.process?.security?.clientFiles]
             let isStranded = files.contains { files in
                 guard case .issued(let trust) = files else { return false }

@@ -11,7 +11,7 @@ internal import Runtimes
 extension DecisionBuilder {
     /// Whether a member's program was replaced since it started; nil where that is not known.
     func runsOldProgram(_ member: MemberView) -> Bool? {
-        guard let process = member.process, !member.isUnseen else { return nil }
+        guard let process = member.process, !member.isUnreachable else { return nil }
         // One that is to run another engine is restarted for that.
         guard process.pid != nil, !self.runsOtherEngine(member) else { return false }
         return process.installed?.isOther(than: member.response?.version)

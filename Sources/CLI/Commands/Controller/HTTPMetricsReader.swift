@@ -8,7 +8,7 @@ internal import NIOSSL
 internal import Operator
 
 /// Reads `/metrics` of members over HTTP, as the credentials say where they speak TLS.
-struct MemberMetrics: MetricsReader {
+struct HTTPMetricsReader: MetricsReader {
     /// Members of etcd have 200 KiB.
     private static let longest = 8 << 20
 

@@ -10,9 +10,8 @@ public protocol MetricsReader: Sendable {
     func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]?
 }
 
-/// Asks members for their figures, beside the turns of their clusters: no turn waits for an answer, nor does one member for
-/// another's.
-final class FigureWatch: Sendable {
+/// Scrapes members' metrics in the background. Neither the reconciler nor another member waits for a slow one.
+final class MetricsPoller: Sendable {
     /// How long an answer counts.
     static let interval: Duration = .seconds(15)
     /// How long a member may take to answer.
@@ -22,15 +21,15 @@ final class FigureWatch: Sendable {
         /// The uptime then.
         var askedAt: Duration
         var isOut = true
-        var figures: MemberFigures?
+        var metrics: MemberMetrics?
         /// When the uptime began, by the clock that the figures have their time of.
         var origin: Timestamp
 
         /// With their time by the clock as it is now: it may have been set since.
-        func figures(since origin: Timestamp) -> MemberFigures? {
-            guard var figures = self.figures else { return nil }
-            figures.time = figures.time + (origin - self.origin)
-            return figures
+        func metrics(since origin: Timestamp) -> MemberMetrics? {
+            guard var metrics = self.metrics else { return nil }
+            metrics.time = metrics.time + (origin - self.origin)
+            return metrics
         }
     }
 
@@ -49,20 +48,20 @@ final class FigureWatch: Sendable {
     /// - Parameter credentials: What to show at a client URL.
     func look(
         at members: [MemberProcess], of place: RuntimeConfiguration, _ credentials: (_ endpoint: String) -> ClientCredentials?
-    ) -> [String: MemberFigures] {
+    ) -> [String: MemberMetrics] {
         let (cluster, now, uptime) = (Self.key(place), self.clock.now(), self.clock.uptime())
         let names = Set(members.map(\.place.name))
         let due = self.seen.withLock { all in
             var seen = (all[cluster] ?? [:]).filter { names.contains($0.key) }
             let due = members.filter { member in
                 // What is told of a machine that does not answer is from before.
-                guard !member.isUnseen else { return false }
+                guard !member.isUnreachable else { return false }
                 let last = seen[member.place.name]
                 return last.map { !$0.isOut && uptime - $0.askedAt >= Self.interval } ?? true
             }
             for member in due {
-                let before = seen[member.place.name]?.figures(since: now - uptime)
-                seen[member.place.name] = Seen(askedAt: uptime, figures: before, origin: now - uptime)
+                let before = seen[member.place.name]?.metrics(since: now - uptime)
+                seen[member.place.name] = Seen(askedAt: uptime, metrics: before, origin: now - uptime)
             }
             all[cluster] = seen.isEmpty ? nil : seen
             return due
@@ -79,7 +78,7 @@ final class FigureWatch: Sendable {
                 self.receive(text, of: member, in: cluster, at: now, uptime)
             }
         }
-        return self.seen.withLock { all in (all[cluster] ?? [:]).compactMapValues { $0.figures(since: now - uptime) } }
+        return self.seen.withLock { all in (all[cluster] ?? [:]).compactMapValues { $0.metrics(since: now - uptime) } }
     }
 
     func forget(_ cluster: RuntimeConfiguration) {
@@ -101,19 +100,19 @@ final class FigureWatch: Sendable {
     private func receive(
         _ text: [UInt8]?, of member: MemberProcess, in cluster: String, at time: Timestamp, _ uptime: Duration
     ) {
-        var figures = text.map { MemberFigures(metrics: $0, at: time) }
+        var metrics = text.map { MemberMetrics(metrics: $0, at: time) }
         if let space = member.space {
-            var all = figures ?? MemberFigures(time: time)
+            var all = metrics ?? MemberMetrics(time: time)
             (all.logBytes, all.diskFreeBytes, all.diskBytes) = (
                 Double(space.logBytes), Double(space.freeBytes), Double(space.totalBytes)
             )
-            figures = all
+            metrics = all
         }
         self.seen.withLock { all in
             // The member may be gone, or another cluster have its name.
             guard let seen = all[cluster]?[member.place.name], seen.isOut, seen.askedAt == uptime else { return }
             all[cluster]?[member.place.name]?.isOut = false
-            if let figures { all[cluster]?[member.place.name]?.figures = figures }
+            if let metrics { all[cluster]?[member.place.name]?.metrics = metrics }
         }
     }
 }

@@ -1,7 +1,7 @@
 public import ClusterState
 public import Platform
 
-extension MemberFigures {
+extension MemberMetrics {
     /// Of the text of a member's `/metrics`. What is missing there, or no sensible number, stays nil.
     public init(metrics: [UInt8], at time: Timestamp) {
         self.init(time: time)
@@ -10,8 +10,8 @@ extension MemberFigures {
         MetricSample.read(metrics, of: Self.names) { sample in
             // So large that no sum or conversion of a few overflows.
             guard sample.value >= 0, sample.value < 0x1p60 else { return }
-            if let figure = Self.numbers[sample.name] {
-                self[keyPath: figure] = sample.value
+            if let metric = Self.numbers[sample.name] {
+                self[keyPath: metric] = sample.value
             } else if sample.name.hasPrefix(Self.logSync) {
                 logSyncs.add(sample, Self.logSync)
             } else if sample.name.hasPrefix(Self.backendCommit) {
@@ -30,7 +30,7 @@ extension MemberFigures {
     private static let backendCommit = "etcd_disk_backend_commit_duration_seconds"
     private static let roundTrip = "etcd_network_peer_round_trip_time_seconds"
 
-    private static let numbers: [String: any WritableKeyPath<MemberFigures, Double?> & Sendable] = [
+    private static let numbers: [String: any WritableKeyPath<MemberMetrics, Double?> & Sendable] = [
         "etcd_server_leader_changes_seen_total": \.leaderChanges,
         "etcd_server_heartbeat_send_failures_total": \.lateHeartbeats,
         "etcd_server_proposals_failed_total": \.failedProposals,

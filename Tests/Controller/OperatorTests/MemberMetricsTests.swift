@@ -7,10 +7,10 @@ import Testing
 @testable import Planning
 
 @Suite("What members' metrics say")
-struct MemberFiguresTests {
+struct MemberMetricsTests {
     private static let start = Timestamp(seconds: 1_800_000_000)
 
-    private static func read(_ text: String) -> MemberFigures { MemberFigures(metrics: Array(text.utf8), at: Self.start) }
+    private static func read(_ text: String) -> MemberMetrics { MemberMetrics(metrics: Array(text.utf8), at: Self.start) }
 
     /// Lines of a histogram, as etcd writes them.
     private static func histogram(_ name: String, _ counts: [(String, Int)], sum: Double, label: String = "") -> String {
@@ -45,21 +45,21 @@ struct MemberFiguresTests {
 
     @Test("Each figure is read by etcd's name for it")
     func reads() throws {
-        let figures = Self.read(Self.text)
-        #expect(figures.time == Self.start)
+        let metrics = Self.read(Self.text)
+        #expect(metrics.time == Self.start)
         #expect(
             [
-                figures.leaderChanges, figures.lateHeartbeats, figures.failedProposals, figures.pendingProposals,
-                figures.slowApplies, figures.slowReads,
+                metrics.leaderChanges, metrics.lateHeartbeats, metrics.failedProposals, metrics.pendingProposals,
+                metrics.slowApplies, metrics.slowReads,
             ] == [3, 4, 5, 6, 7, 8])
-        #expect([figures.databaseBytes, figures.databaseBytesInUse, figures.quotaBytes] == [20_480, 16_384, 2_147_483_648])
-        #expect(figures.cpuSeconds == 0.16 && figures.residentBytes == 29_020_160)
-        #expect(figures.logBytes == nil && figures.diskBytes == nil && figures.diskFreeBytes == nil)
-        let syncs = try #require(figures.logSyncs)
+        #expect([metrics.databaseBytes, metrics.databaseBytesInUse, metrics.quotaBytes] == [20_480, 16_384, 2_147_483_648])
+        #expect(metrics.cpuSeconds == 0.16 && metrics.residentBytes == 29_020_160)
+        #expect(metrics.logBytes == nil && metrics.diskBytes == nil && metrics.diskFreeBytes == nil)
+        let syncs = try #require(metrics.logSyncs)
         #expect(syncs.count == 10 && syncs.sum == 0.03 && syncs.buckets.map(\.count) == [4, 8, 10])
         #expect(syncs.buckets.map(\.upperBound) == [0.001, 0.002, .infinity])
-        #expect(figures.backendCommits?.count == 1)
-        #expect(figures.roundTrips.mapValues(\.mean) == ["79da": 0.25])
+        #expect(metrics.backendCommits?.count == 1)
+        #expect(metrics.roundTrips.mapValues(\.mean) == ["79da": 0.25])
     }
 
     @Test(
@@ -103,11 +103,11 @@ struct MemberFiguresTests {
             default: bytes.insert(contentsOf: bytes[index...].prefix(30), at: index)
             }
         }
-        let figures = MemberFigures(metrics: bytes, at: Self.start)
-        for value in [figures.databaseBytes, figures.quotaBytes, figures.slowApplies].compactMap(\.self) {
+        let metrics = MemberMetrics(metrics: bytes, at: Self.start)
+        for value in [metrics.databaseBytes, metrics.quotaBytes, metrics.slowApplies].compactMap(\.self) {
             #expect(value >= 0 && Int64(value) >= 0, "seed \(seed)")
         }
-        for distribution in [figures.logSyncs, figures.backendCommits].compactMap(\.self) + figures.roundTrips.values {
+        for distribution in [metrics.logSyncs, metrics.backendCommits].compactMap(\.self) + metrics.roundTrips.values {
             #expect(distribution.quantile(0.99).map { $0.isFinite && $0 >= 0 } ?? true, "seed \(seed)")
         }
     }
@@ -144,13 +144,13 @@ struct MemberFiguresTests {
 
     // MARK: History
 
-    private static func history(every seconds: Double, for hours: Double, seed: UInt64) -> FigureHistory {
-        var (history, random, time) = (FigureHistory(), SeededRandom(seed: seed), 0.0)
+    private static func history(every seconds: Double, for hours: Double, seed: UInt64) -> MetricsHistory {
+        var (history, random, time) = (MetricsHistory(), SeededRandom(seed: seed), 0.0)
         while time < hours * 3600 {
             time += seconds + Double.random(in: 0...2, using: &random)
-            var figures = MemberFigures(time: Self.start + .milliseconds(Int64(time * 1000)))
-            (figures.databaseBytes, figures.logSyncs) = (time, Self.distribution([time, time, time, time]))
-            history.add(figures)
+            var metrics = MemberMetrics(time: Self.start + .milliseconds(Int64(time * 1000)))
+            (metrics.databaseBytes, metrics.logSyncs) = (time, Self.distribution([time, time, time, time]))
+            history.add(metrics)
         }
         return history
     }
@@ -160,7 +160,7 @@ struct MemberFiguresTests {
         let history = Self.history(every: 15, for: 50, seed: seed)
         let latest = try #require(history.latest)
         let ages = history.samples.map { (latest.time - $0.time).inSeconds }
-        #expect(ages.count == FigureHistory.capacity && ages.first ?? 0 >= 24 * 3600)
+        #expect(ages.count == MetricsHistory.capacity && ages.first ?? 0 >= 24 * 3600)
         #expect(ages == ages.sorted(by: >) && Set(ages).count == ages.count)
         #expect(ages.count { $0 <= 300 } >= 17)
         for (older, younger) in zip(ages, ages.dropFirst()) {
@@ -172,21 +172,21 @@ struct MemberFiguresTests {
 
     @Test("The same figures in several turns are one sample")
     func repeated() {
-        var history = FigureHistory()
-        for nanoseconds in 0..<5 { history.add(MemberFigures(time: Self.start + .nanoseconds(nanoseconds))) }
-        history.add(MemberFigures(time: Self.start - .seconds(60)))
+        var history = MetricsHistory()
+        for nanoseconds in 0..<5 { history.add(MemberMetrics(time: Self.start + .nanoseconds(nanoseconds))) }
+        history.add(MemberMetrics(time: Self.start - .seconds(60)))
         #expect(history.samples.map(\.time) == [Self.start])
     }
 
     @Test("What rose in a time, where one look found nothing; not after a restart")
     func increase() {
-        func history(_ values: [Double?]) -> FigureHistory {
-            FigureHistory(
+        func history(_ values: [Double?]) -> MetricsHistory {
+            MetricsHistory(
                 values.enumerated().map { index, value in
-                    var figures = MemberFigures(time: Self.start + .seconds(15 * index))
-                    figures.slowApplies = value
-                    figures.logSyncs = value.map { Self.distribution([0, 0, $0, $0], sum: $0) }
-                    return figures
+                    var metrics = MemberMetrics(time: Self.start + .seconds(15 * index))
+                    metrics.slowApplies = value
+                    metrics.logSyncs = value.map { Self.distribution([0, 0, $0, $0], sum: $0) }
+                    return metrics
                 })
         }
         let some = history([1, 2, nil, 4, 7, nil])
@@ -203,16 +203,16 @@ struct MemberFiguresTests {
         var play = Play(replicas: 3)
         #expect(play.run { $0.status.members.count == 3 })
         var input = play.input
-        for member in ["orders-1", "gone"] { input.observed.figures[member] = MemberFigures(time: play.now) }
+        for member in ["orders-1", "gone"] { input.observed.metrics[member] = MemberMetrics(time: play.now) }
         let first = decide(input)
-        #expect(first.memory.figures.mapValues { $0.samples.map(\.time) } == ["orders-1": [play.now]])
+        #expect(first.memory.metrics.mapValues { $0.samples.map(\.time) } == ["orders-1": [play.now]])
         input.memory = first.memory
         input.memory.follow(now: play.now + .seconds(3600), uptime: play.now - Timestamp(seconds: 0))
-        #expect(input.memory.figures["orders-1"]?.latest?.time == play.now + .seconds(3600))
+        #expect(input.memory.metrics["orders-1"]?.latest?.time == play.now + .seconds(3600))
         input.observed = ObservedCluster()
         input.observed.runtimeFailure = "the machine does not answer"
-        #expect(decide(input).memory.figures.count == 1)
+        #expect(decide(input).memory.metrics.count == 1)
         input.observed.runtimeFailure = nil
-        #expect(decide(input).memory.figures.isEmpty)
+        #expect(decide(input).memory.metrics.isEmpty)
     }
 }

@@ -8,7 +8,7 @@ import Testing
 @testable import Planning
 
 @Suite("A short silence says nothing, and a long one is told of once")
-struct SightTests {
+struct ReachabilityTests {
     private static func condition(_ type: String, _ status: EtcdClusterStatus) -> Condition? {
         status.conditions.first { $0.type == type }
     }
@@ -123,7 +123,7 @@ struct SightTests {
         input.cluster.spec.replicas = 4
         let place = MemberLocation(name: "orders-4", clientURL: "http://d:2379", peerURL: "http://d:2380", dataDirectory: "/d")
         var process = MemberProcess(place: place, pid: nil, startedAt: nil, data: .empty)
-        (process.isUnseen, process.lastWords) = (true, "ImagePullBackOff")
+        (process.isUnreachable, process.lastOutput) = (true, "ImagePullBackOff")
         input.observed.processes.append(process)
         for _ in 0..<20 {
             input.now = input.now + .seconds(1)

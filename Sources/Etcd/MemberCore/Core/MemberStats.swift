@@ -1,8 +1,8 @@
 package import EtcdWire
 package import Store
 
-/// What a member's thread tells of it when metrics are asked for.
-package struct MemberFigures: Sendable {
+/// The values that the member's thread contributes to `/metrics`.
+package struct MemberStats: Sendable {
     package var level = MemberLevel.v35
     package var memberID: UInt64 = 0
     package var leader: UInt64 = 0

@@ -3,8 +3,8 @@ internal import Glibc
 internal import Platform
 internal import MemberCore
 
-/// What the system knows of this process. What it does not tell is nil.
-struct ProcessFigures: Sendable, Hashable {
+/// CPU, memory and file descriptors of this process; nil if the system does not report them.
+struct ProcessStats: Sendable, Hashable {
     var cpuSeconds: Double?
     /// Since 1970.
     var startSeconds: Double?

@@ -1,8 +1,8 @@
 public import ClusterState
 internal import Platform
 
-/// What a member's figures were: dense for the last minutes, thinner with age, for a day.
-public struct FigureHistory: Sendable, Hashable {
+/// A day of one member's samples: dense for the last minutes, and sparser with age.
+public struct MetricsHistory: Sendable, Hashable {
     /// How many are kept.
     public static let capacity = 60
     /// How far back they reach.
@@ -15,22 +15,22 @@ public struct FigureHistory: Sendable, Hashable {
     static let pause: Duration = .seconds(10)
 
     /// Oldest first, each with a later time than the one before.
-    public private(set) var samples: [MemberFigures] = []
+    public private(set) var samples: [MemberMetrics] = []
 
     public init() {}
 
     /// Of samples in any order.
-    public init(_ samples: some Sequence<MemberFigures>) {
+    public init(_ samples: some Sequence<MemberMetrics>) {
         for sample in samples.sorted(by: { $0.time < $1.time }) { self.add(sample) }
     }
 
-    public var latest: MemberFigures? { self.samples.last }
+    public var latest: MemberMetrics? { self.samples.last }
 
     /// Adds figures, and gives up others where there are too many. Those that are not newer than the latest are known already.
-    public mutating func add(_ figures: MemberFigures) {
-        let now = figures.time
+    public mutating func add(_ metrics: MemberMetrics) {
+        let now = metrics.time
         if let latest = self.latest, now - latest.time < Self.pause { return }
-        self.samples.append(figures)
+        self.samples.append(metrics)
         while self.samples.count > 2, now - self.samples[1].time >= Self.span { self.samples.removeFirst() }
         for index in self.samples.indices {
             guard now - self.samples[index].time > Self.distributionSpan else { break }
@@ -59,32 +59,32 @@ public struct FigureHistory: Sendable, Hashable {
     // MARK: Reading
 
     /// The newest that have a figure and are at least so much older than the latest that have it; nil where there are none.
-    public func sample<Value>(with figure: KeyPath<MemberFigures, Value?>, before age: Duration) -> MemberFigures? {
-        let known = self.samples.lazy.filter { $0[keyPath: figure] != nil }
+    public func sample<Value>(with metric: KeyPath<MemberMetrics, Value?>, before age: Duration) -> MemberMetrics? {
+        let known = self.samples.lazy.filter { $0[keyPath: metric] != nil }
         guard let latest = known.last else { return nil }
         return known.last { latest.time - $0.time >= age }
     }
 
     /// What was counted in the time before the latest figures; nil where that is not known, as after a restart.
     /// - Parameter age: How long before, at least; up to ``distributionSpan``.
-    public func distribution(_ figure: KeyPath<MemberFigures, Distribution?>, over age: Duration) -> Distribution? {
-        guard let now = self.sample(with: figure, before: .zero)?[keyPath: figure],
-            let then = self.sample(with: figure, before: age)?[keyPath: figure]
+    public func distribution(_ metric: KeyPath<MemberMetrics, Distribution?>, over age: Duration) -> Distribution? {
+        guard let now = self.sample(with: metric, before: .zero)?[keyPath: metric],
+            let then = self.sample(with: metric, before: age)?[keyPath: metric]
         else { return nil }
         return now.since(then)
     }
 
     /// How much a counter rose in the time before the latest figures; nil where that is not known, as after a restart.
     /// - Parameter age: How long before, at least.
-    public func increase(_ figure: KeyPath<MemberFigures, Double?>, over age: Duration) -> Double? {
-        guard let now = self.sample(with: figure, before: .zero)?[keyPath: figure],
-            let then = self.sample(with: figure, before: age)?[keyPath: figure], now >= then
+    public func increase(_ metric: KeyPath<MemberMetrics, Double?>, over age: Duration) -> Double? {
+        guard let now = self.sample(with: metric, before: .zero)?[keyPath: metric],
+            let then = self.sample(with: metric, before: age)?[keyPath: metric], now >= then
         else { return nil }
         return now - then
     }
 }
 
-extension MemberFigures {
+extension MemberMetrics {
     fileprivate mutating func forgetDistributions() {
         self.logSyncs = nil
         self.backendCommits = nil

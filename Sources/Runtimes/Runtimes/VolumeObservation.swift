@@ -1,5 +1,5 @@
-/// What is known of the volumes that members' data is on, where claims ask for them.
-public struct VolumeSight: Sendable, Hashable {
+/// The observed state of the PVCs and storage classes of a cluster's members.
+public struct VolumeObservation: Sendable, Hashable {
     /// Claims that do not become what the spec asks for, by name.
     public var waiting: [WaitingClaim] = []
     /// The storage classes of the claims, by name; nil while they are not known.

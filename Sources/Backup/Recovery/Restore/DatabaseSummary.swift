@@ -1,8 +1,8 @@
 internal import Bolt
 internal import Platform
 
-/// A few facts about a database, read without going through its rows.
-struct DatabaseLook {
+/// The facts about a database that can be read without scanning its rows.
+struct DatabaseSummary {
     var file: DatabaseFile
     /// The index of its source.
     var source: Int

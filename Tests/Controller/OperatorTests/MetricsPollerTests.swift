@@ -10,7 +10,7 @@ import Testing
 @testable import Operator
 
 @Suite("Members are asked for their figures", .timeLimit(.minutes(5)))
-struct FigureWatchTests {
+struct MetricsPollerTests {
     private let clock = TestClock()
     private let place = RuntimeConfiguration(
         name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
@@ -26,18 +26,18 @@ struct FigureWatchTests {
 
     /// Looks until it holds. Every look returns at once.
     private func look(
-        _ watch: FigureWatch, at members: [MemberProcess], until isDone: ([String: MemberFigures]) -> Bool
-    ) async throws -> [String: MemberFigures] {
+        _ watch: MetricsPoller, at members: [MemberProcess], until isDone: ([String: MemberMetrics]) -> Bool
+    ) async throws -> [String: MemberMetrics] {
         try await poll(every: .milliseconds(1), "the metrics arrive") {
-            let figures = watch.look(at: members, of: self.place) { _ in nil }
-            return isDone(figures) ? figures : nil
+            let metrics = watch.look(at: members, of: self.place) { _ in nil }
+            return isDone(metrics) ? metrics : nil
         }
     }
 
     @Test("Every 15 seconds, side by side; one that does not answer delays nobody, and is given up")
     func interval() async throws {
         let reader = ScriptedReader()
-        let watch = FigureWatch(reader, self.clock)
+        let watch = MetricsPoller(reader, self.clock)
         let members = [Self.member("m1"), Self.member("m2"), Self.member("silent")]
         let first = try await self.look(watch, at: members) { $0.count == 2 && reader.asked("silent") == 1 }
         #expect(first["m1"]?.slowApplies == 1 && first["m1"]?.time == self.clock.now())
@@ -61,14 +61,14 @@ struct FigureWatchTests {
     @Test("What the machine tells of the disk is there though the member says nothing")
     func space() {
         let members = [Self.member("m1", space: MemberSpace(logBytes: 1, freeBytes: 2, totalBytes: 3)), Self.member("m2")]
-        let figures = FigureWatch(nil, self.clock).look(at: members, of: self.place) { _ in nil }
-        #expect(figures.keys.sorted() == ["m1"])
-        #expect(figures["m1"].map { [$0.logBytes, $0.diskFreeBytes, $0.diskBytes] } == [1, 2, 3])
+        let metrics = MetricsPoller(nil, self.clock).look(at: members, of: self.place) { _ in nil }
+        #expect(metrics.keys.sorted() == ["m1"])
+        #expect(metrics["m1"].map { [$0.logBytes, $0.diskFreeBytes, $0.diskBytes] } == [1, 2, 3])
     }
 
     @Test("Figures keep their age when the clock is set")
     func clockSet() async throws {
-        let watch = FigureWatch(ScriptedReader(), self.clock)
+        let watch = MetricsPoller(ScriptedReader(), self.clock)
         let members = [Self.member("m1")]
         let time = try await self.look(watch, at: members) { !$0.isEmpty }["m1"]?.time
         self.clock.shiftWallTime(by: .seconds(3600))
@@ -79,7 +79,7 @@ struct FigureWatchTests {
     func credentials() async throws {
         let reader = ScriptedReader()
         let shown = ClientCredentials(certificate: "c", key: "k", authorities: "a")
-        let watch = FigureWatch(reader, self.clock)
+        let watch = MetricsPoller(reader, self.clock)
         _ = watch.look(at: [Self.member("m1")], of: self.place) { $0 == "http://m1" ? shown : nil }
         _ = try await self.look(watch, at: [Self.member("m1")]) { !$0.isEmpty }
         #expect(reader.state.withLock { $0.shown } == ["http://m1": shown])

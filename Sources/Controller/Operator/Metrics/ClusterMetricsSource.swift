@@ -5,20 +5,19 @@ internal import Platform
 internal import Resources
 internal import Synchronization
 
-/// What the metrics tell of each cluster, made of what was last seen of it when somebody asks. So a series lasts as long as its
-/// value is known: that of a member goes with the member, and all go when the cluster is gone, or another controller looks
-/// after it.
-final class ClusterFigures: Sendable {
+/// Computes the per-cluster metrics from the last observation, at each scrape. A series ends when its member or cluster is
+/// removed, or another controller takes over.
+final class ClusterMetricsSource: Sendable {
     private struct Name: Hashable {
         var namespace: String
         var name: String
     }
 
-    private struct Sight {
+    private struct Observation {
         /// Nil where no look at it came to an end.
         var cluster: EtcdCluster?
         /// By the member's name.
-        var figures: [String: MemberFigures] = [:]
+        var metrics: [String: MemberMetrics] = [:]
         var failures = 0
     }
 
@@ -26,23 +25,23 @@ final class ClusterFigures: Sendable {
     static let patience: Duration = .seconds(120)
 
     private let clock: any WallClock
-    private let seen = Mutex<[Name: Sight]>([:])
+    private let seen = Mutex<[Name: Observation]>([:])
 
     init(clock: any WallClock) { self.clock = clock }
 
     /// Takes what was seen of a cluster.
-    func show(_ cluster: EtcdCluster, _ histories: [String: FigureHistory] = [:]) {
+    func show(_ cluster: EtcdCluster, _ histories: [String: MetricsHistory] = [:]) {
         let name = Name(namespace: cluster.metadata.namespace, name: cluster.metadata.name)
-        let figures = histories.compactMapValues(\.latest)
+        let metrics = histories.compactMapValues(\.latest)
         self.seen.withLock { seen in
-            seen[name, default: Sight()].cluster = cluster
-            seen[name]?.figures = figures
+            seen[name, default: Observation()].cluster = cluster
+            seen[name]?.metrics = metrics
         }
     }
 
     /// Counts a turn that failed.
     func failed(_ namespace: String, _ name: String) {
-        self.seen.withLock { $0[Name(namespace: namespace, name: name), default: Sight()].failures += 1 }
+        self.seen.withLock { $0[Name(namespace: namespace, name: name), default: Observation()].failures += 1 }
     }
 
     func forget(_ namespace: String, _ name: String) {
@@ -56,16 +55,16 @@ final class ClusterFigures: Sendable {
     func read() -> [MetricReading] {
         let (seen, now) = (self.seen.withLock { $0 }, self.clock.now())
         let clusters = seen.values.compactMap(\.cluster)
-        let members = seen.values.flatMap { sight in
-            (sight.cluster?.status.members ?? []).compactMap { member -> MeasuredMember? in
-                guard let cluster = sight.cluster, let figures = sight.figures[member.name],
-                    now - figures.time <= Self.patience
+        let members = seen.values.flatMap { observation in
+            (observation.cluster?.status.members ?? []).compactMap { member -> MeasuredMember? in
+                guard let cluster = observation.cluster, let metrics = observation.metrics[member.name],
+                    now - metrics.time <= Self.patience
                 else { return nil }
-                return MeasuredMember(name: member.name, cluster: cluster, figures: figures)
+                return MeasuredMember(name: member.name, cluster: cluster, metrics: metrics)
             }
         }
-        let failures = seen.filter { $0.value.failures > 0 }.map { name, sight in
-            Metric.Sample([EtcdCluster.kind, name.name, name.namespace], .number(Double(sight.failures)))
+        let failures = seen.filter { $0.value.failures > 0 }.map { name, observation in
+            Metric.Sample([EtcdCluster.kind, name.name, name.namespace], .number(Double(observation.failures)))
         }
         return EtcdCluster.metrics.map { $0.reading(of: clusters) } + MeasuredMember.metrics.map { $0.reading(of: members) }
             + [MetricReading(metric: .reconcileErrors, samples: failures)]

@@ -11,15 +11,15 @@ extension DecisionBuilder {
         let processes = self.input.observed.processes
         if self.input.observed.runtimeFailure == nil {
             let names = Set(processes.map(\.place.name))
-            self.memory.toldUnseen = self.memory.toldUnseen.filter { names.contains($0.key) }
+            self.memory.reportedUnreachable = self.memory.reportedUnreachable.filter { names.contains($0.key) }
         }
         for process in processes {
             let name = process.place.name
-            let before = self.memory.toldUnseen[name] ?? self.wasUnseen(name)
-            let duration = self.memory.absences.unseen[name] ?? .zero
-            let isUnseen = process.isUnseen && !self.awaitsPod(process) && (before || duration >= self.patience)
-            self.memory.toldUnseen[name] = isUnseen
-            if isUnseen != before { self.tellSight(of: name, at: process.place.host ?? "", isUnseen: isUnseen) }
+            let before = self.memory.reportedUnreachable[name] ?? self.wasUnreachable(name)
+            let duration = self.memory.absences.unreachable[name] ?? .zero
+            let isUnreachable = process.isUnreachable && !self.awaitsPod(process) && (before || duration >= self.patience)
+            self.memory.reportedUnreachable[name] = isUnreachable
+            if isUnreachable != before { self.reportReachability(of: name, at: process.place.host ?? "", isUnreachable: isUnreachable) }
         }
     }
 
@@ -27,24 +27,24 @@ extension DecisionBuilder {
     private var patience: Duration { self.isInPods ? .seconds(10) : Absences.patience }
 
     /// Whether a controller before this one told of it.
-    private func wasUnseen(_ name: String) -> Bool {
+    private func wasUnreachable(_ name: String) -> Bool {
         self.cluster.status.members.contains { $0.name == name && $0.isReportedUnreachable }
     }
 
-    private mutating func tellSight(of member: String, at host: String, isUnseen: Bool) {
+    private mutating func reportReachability(of member: String, at host: String, isUnreachable: Bool) {
         guard self.isInPods else {
-            return isUnseen
+            return isUnreachable
                 ? self.event("HostNotReady", "The machine \(host) does not answer. \(member) is there.", .warning)
                 : self.event("HostReady", "The machine \(host) answers again.")
         }
-        guard isUnseen else { return self.event("PodReady", "The pod \(member) answers again.") }
+        guard isUnreachable else { return self.event("PodReady", "The pod \(member) answers again.") }
         let isNodeAway = self.input.observed.hosts.contains { $0.name == host && !$0.isReady }
         let node = isNodeAway ? " Its node \(host) is not ready." : ""
         self.event("PodNotReady", "The pod \(member) does not answer.\(node)", .warning)
     }
 
     /// Among a member's errors while its machine or pod does not answer.
-    func unseen(_ host: String) -> String {
+    func unreachable(_ host: String) -> String {
         self.isInPods ? "its pod does not answer" : "its machine \(host) does not answer"
     }
 

@@ -11,13 +11,13 @@ import Testing
 @testable import Planning
 
 @Suite("What the metrics tell of a cluster")
-struct ClusterFiguresTests {
+struct ClusterMetricsTests {
     private let registry = MetricsRegistry()
-    private let figures = ClusterFigures(clock: TestClock(now: Timestamp(seconds: 1000)))
+    private let metrics = ClusterMetricsSource(clock: TestClock(now: Timestamp(seconds: 1000)))
 
     init() {
         _ = ControllerMetrics(self.registry)
-        self.registry.add { [figures] in figures.read() }
+        self.registry.add { [metrics] in metrics.read() }
     }
 
     private var lines: [String] { self.registry.render().split(separator: "\n").map(String.init) }
@@ -64,20 +64,20 @@ struct ClusterFiguresTests {
     }
 
     /// All that a member can measure.
-    private func measured(at seconds: Int64 = 990) -> [String: FigureHistory] {
-        var figures = MemberFigures(time: Timestamp(seconds: seconds))
+    private func measured(at seconds: Int64 = 990) -> [String: MetricsHistory] {
+        var metrics = MemberMetrics(time: Timestamp(seconds: seconds))
         let times = Distribution(
             count: 5, sum: 0.75, buckets: [.init(upperBound: 0.5, count: 4), .init(upperBound: .infinity, count: 5)])
-        (figures.logSyncs, figures.backendCommits, figures.roundTrips) = (times, times, ["a2": times, "ff": times])
-        (figures.leaderChanges, figures.lateHeartbeats, figures.failedProposals, figures.pendingProposals) = (1, 2, 3, 4)
-        (figures.slowApplies, figures.slowReads, figures.quotaBytes, figures.logBytes) = (5, 6, 7, 8)
-        (figures.diskFreeBytes, figures.diskBytes, figures.cpuSeconds, figures.residentBytes) = (9, 10, 11.5, 12)
-        return ["orders-1": FigureHistory([figures])]
+        (metrics.logSyncs, metrics.backendCommits, metrics.roundTrips) = (times, times, ["a2": times, "ff": times])
+        (metrics.leaderChanges, metrics.lateHeartbeats, metrics.failedProposals, metrics.pendingProposals) = (1, 2, 3, 4)
+        (metrics.slowApplies, metrics.slowReads, metrics.quotaBytes, metrics.logBytes) = (5, 6, 7, 8)
+        (metrics.diskFreeBytes, metrics.diskBytes, metrics.cpuSeconds, metrics.residentBytes) = (9, 10, 11.5, 12)
+        return ["orders-1": MetricsHistory([metrics])]
     }
 
     @Test("Every metric that is declared has a value, once a cluster with all of it was looked at")
     func all() {
-        self.figures.show(self.cluster(), self.measured())
+        self.metrics.show(self.cluster(), self.measured())
         #expect(self.declared == Set(Metric.all.map(\.name)))
         // The controller's own turns fill these.
         let own: Set = ["quorate_reconcile_duration_seconds", "quorate_reconcile_errors_total"]
@@ -96,7 +96,7 @@ struct ClusterFiguresTests {
 
     @Test("A condition has a series for each status, of which one is 1")
     func conditions() {
-        self.figures.show(self.cluster())
+        self.metrics.show(self.cluster())
         let name = #"quorate_cluster_condition{cluster="orders",namespace="default",type="Quorate",status="#
         #expect(
             self.lines.filter { $0.hasPrefix("quorate_cluster_condition{") } == [
@@ -110,7 +110,7 @@ struct ClusterFiguresTests {
         var peer = MemberStatus(name: "orders-2")
         peer.id = "a2"
         cluster.status.members.append(peer)
-        self.figures.show(cluster, self.measured())
+        self.metrics.show(cluster, self.measured())
         let labels = #"cluster="orders",namespace="default",member="orders-1""#
         for line in [
             "quorate_member_wal_fsync_duration_seconds_bucket{\(labels),le=\"0.5\"} 4",
@@ -121,24 +121,24 @@ struct ClusterFiguresTests {
             "quorate_member_slow_apply_total{\(labels)} 5", "quorate_member_cpu_seconds_total{\(labels)} 11.5",
         ] { #expect(self.lines.contains(line), "\(line)") }
         #expect(!self.lines.contains { $0.hasPrefix("quorate_member_figures") && $0.contains("orders-2") })
-        self.figures.show(cluster, self.measured(at: 800))
+        self.metrics.show(cluster, self.measured(at: 800))
         #expect(!self.lines.contains { $0.hasPrefix("quorate_member_slow_apply_total{") })
         #expect(self.lines.contains { $0.hasPrefix("quorate_member_database_size_bytes{") })
     }
 
     @Test("Only names and figures are told")
     func discretion() {
-        self.figures.show(self.cluster(secret: "hunter2"))
+        self.metrics.show(self.cluster(secret: "hunter2"))
         #expect(!self.registry.render().contains("hunter2"))
     }
 
     @Test("What is no longer known has no series: a member that left, a cluster that has no certificates any more")
     func gone() {
         var cluster = self.cluster()
-        self.figures.show(cluster)
+        self.metrics.show(cluster)
         cluster.status.members = [MemberStatus(name: "orders-2")]
         cluster.status.tls = nil
-        self.figures.show(cluster)
+        self.metrics.show(cluster)
         #expect(!self.lines.contains { $0.contains("orders-1") })
         #expect(self.lines.contains { $0.contains("orders-2") })
         #expect(!self.valued.contains("quorate_cluster_certificate_expiry_timestamp_seconds"))
@@ -146,24 +146,24 @@ struct ClusterFiguresTests {
 
     @Test("Clusters of one name in two namespaces have series each, and go one by one")
     func namespaces() {
-        self.figures.show(self.cluster(namespace: "one"))
-        self.figures.show(self.cluster(namespace: "two"))
-        self.figures.failed("one", "orders")
+        self.metrics.show(self.cluster(namespace: "one"))
+        self.metrics.show(self.cluster(namespace: "two"))
+        self.metrics.failed("one", "orders")
         #expect(self.lines.count { $0.hasPrefix("quorate_cluster_quorate{") } == 2)
-        self.figures.forget("one", "orders")
+        self.metrics.forget("one", "orders")
         #expect(!self.lines.contains { $0.contains(#"namespace="one""#) })
         #expect(self.lines.count { $0.hasPrefix("quorate_cluster_quorate{") } == 1)
-        self.figures.failed("three", "never-seen")
-        self.figures.forgetAll()
+        self.metrics.failed("three", "never-seen")
+        self.metrics.forgetAll()
         #expect(!self.lines.contains { $0.contains("cluster=") })
     }
 
     @Test("Turns that failed are counted until the cluster is gone")
     func errors() {
-        for _ in 0..<2 { self.figures.failed("default", "orders") }
+        for _ in 0..<2 { self.metrics.failed("default", "orders") }
         let series = #"quorate_reconcile_errors_total{kind="EtcdCluster",cluster="orders",namespace="default"} "#
         #expect(self.lines.contains("\(series)2"))
-        self.figures.forget("default", "orders")
+        self.metrics.forget("default", "orders")
         #expect(!self.lines.contains { $0.hasPrefix(series) })
     }
 

@@ -1,8 +1,8 @@
 public import Platform
 
-/// What a member's `/metrics` says at one moment, and its machine of its disk. Nil where it is not known: etcd has some metrics
-/// only since a version, others only once something happened.
-public struct MemberFigures: Sendable, Hashable {
+/// One sample of a member's `/metrics` and of its disk. A value is nil if it is unknown: etcd has some metrics only in newer
+/// versions, or only after an event.
+public struct MemberMetrics: Sendable, Hashable {
     /// When the member was asked.
     public var time: Timestamp
     /// Of the log: `etcd_disk_wal_fsync_duration_seconds`

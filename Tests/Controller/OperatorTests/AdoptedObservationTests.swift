@@ -11,7 +11,7 @@ import Testing
 @testable import WALArchive
 
 @Suite("What is seen of a cluster to adopt")
-struct AdoptedSightTests {
+struct AdoptedObservationTests {
     private static func cluster(_ endpoints: [String], clusterID: String? = nil) -> EtcdCluster {
         var adopt = AdoptSpec()
         (adopt.endpoints, adopt.clusterID) = (endpoints, clusterID)
@@ -141,7 +141,7 @@ struct AdoptedSightTests {
 
     @Test("A controller looks for clients once a minute, and more often before the last old member goes")
     func pause() {
-        let looks = ClientLooks()
+        let looks = ClientScans()
         let times = [0, 59, 60, 64, 65].map { looks.begin(at: .seconds($0), of: "a", every: .seconds($0 < 61 ? 60 : 5)) }
         #expect(times == [true, false, true, false, true])
         #expect(looks.begin(at: .seconds(65), of: "b", every: .seconds(60)))
