@@ -197,7 +197,7 @@ public enum Outcome: Sendable, Hashable {
     case movedAside(path: String?)
     case snapshot(SnapshotManifest)
     case resolved(TargetResolution)
-    case verified(SnapshotProof)
+    case verified(SnapshotVerification)
 }
 
 /// An action that failed. It may have taken effect all the same: the next observation shows.

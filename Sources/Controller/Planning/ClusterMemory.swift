@@ -90,7 +90,7 @@ public struct ClusterMemory: Sendable, Hashable {
 
     public struct VerificationResult: Sendable, Hashable {
         public var request: VerificationStatus.Order
-        public var result: SnapshotProof
+        public var result: SnapshotVerification
     }
 
     public struct Attempt: Sendable, Hashable {
@@ -164,7 +164,7 @@ public struct ClusterMemory: Sendable, Hashable {
     package mutating func record(_ error: ActionError, of action: Action, at now: Timestamp) {
         // A verification is not retried: its result is unknown, and the schedule starts the next one.
         if case .proveSnapshot(let manifest, _, let request) = action {
-            var result = SnapshotProof(manifest, .unknown, at: now)
+            var result = SnapshotVerification(manifest, .unknown, at: now)
             result.message = error.message
             self.verificationResult = VerificationResult(request: request, result: result)
             return

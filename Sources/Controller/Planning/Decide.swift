@@ -8,7 +8,7 @@ public func decide(_ input: DecisionInput) -> Decision {
     builder.completeGrownRestores()
     builder.expireRequests()
     builder.superviseJobs()
-    builder.followProof()
+    builder.followVerification()
     builder.completeSnapshots()
     builder.reportStoreOwnership()
     builder.followRestartRequest()
@@ -95,7 +95,7 @@ private let changeRules: [Rule] = [
 private let maintenanceRules: [Rule] = [
     { $0.ownsStore ? $0.takeSnapshots() : nil },
     // The newest is worth the most.
-    { $0.proveSnapshots() },
+    { $0.verifySnapshots() },
     // Old snapshots go after new ones have come.
     { $0.ownsStore ? $0.removeSnapshots() : nil },
     // A member that is added is a better use of the disk's time.

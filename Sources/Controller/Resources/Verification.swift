@@ -39,13 +39,13 @@ public struct VerificationStatus: Sendable, Hashable {
     public var runs: Int64 = 0
     public var underWay: Order?
     /// The last of each snapshot, in the order in which they were made.
-    public var proofs: [SnapshotProof] = []
+    public var proofs: [SnapshotVerification] = []
 
     public init() {}
 
     /// The newest proof of damage, until a newer snapshot has proven to be good since.
-    public var damage: SnapshotProof? {
-        var good: [SnapshotProof] = []
+    public var damage: SnapshotVerification? {
+        var good: [SnapshotVerification] = []
         for proof in self.proofs.reversed() {
             if proof.result == .damaged, !good.contains(where: { $0.isNewer(than: proof) }) { return proof }
             if proof.result.isGood { good.append(proof) }
@@ -54,17 +54,17 @@ public struct VerificationStatus: Sendable, Hashable {
     }
 
     /// The last proof that a snapshot is good.
-    public var lastGood: SnapshotProof? { self.proofs.last { $0.result.isGood } }
+    public var lastGood: SnapshotVerification? { self.proofs.last { $0.result.isGood } }
 
     /// The last one whose restore came to its end.
-    public var lastRestore: SnapshotProof? { self.proofs.last { $0.restoreMilliseconds != nil } }
+    public var lastRestore: SnapshotVerification? { self.proofs.last { $0.restoreMilliseconds != nil } }
 
     /// The last proof of a snapshot, by its name.
-    public subscript(snapshot: String) -> SnapshotProof? { self.proofs.last { $0.snapshot == snapshot } }
+    public subscript(snapshot: String) -> SnapshotVerification? { self.proofs.last { $0.snapshot == snapshot } }
 }
 
-/// What was found when a snapshot was put to the proof.
-public struct SnapshotProof: Sendable, Hashable {
+/// The result of verifying a snapshot.
+public struct SnapshotVerification: Sendable, Hashable {
     public enum Result: String, Sendable, Hashable, CaseIterable {
         /// The file is sound.
         case checked = "Checked"
@@ -115,7 +115,7 @@ public struct SnapshotProof: Sendable, Hashable {
     }
 
     /// By the numbers of the snapshots, since a clock may have been set; without numbers, by when they were taken.
-    public func isNewer(than other: SnapshotProof) -> Bool {
+    public func isNewer(than other: SnapshotVerification) -> Bool {
         self.number != other.number ? self.number > other.number : self.takenAt > other.takenAt
     }
 

@@ -53,7 +53,7 @@ struct ClusterMetricsTests {
         cluster.status.backup.oldestSnapshot = Timestamp(seconds: 300)
         cluster.status.backup.verification = VerificationStatus()
         cluster.status.backup.verification?.proofs = [
-            SnapshotProof(
+            SnapshotVerification(
                 snapshot: secret, number: 1, takenAt: Timestamp(seconds: 400), revision: 1, result: .compared,
                 time: Timestamp(seconds: 500), restoreMilliseconds: 2500, message: secret)
         ]

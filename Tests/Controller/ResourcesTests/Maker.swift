@@ -296,9 +296,9 @@ struct Maker {
         status.runs = self.int()
         status.underWay = self.maybe { VerificationStatus.Order(snapshot: $0.text(), since: $0.time()) }
         status.proofs = self.list { make in
-            var proof = SnapshotProof(
+            var proof = SnapshotVerification(
                 snapshot: make.text(), number: make.int(), takenAt: make.time(), revision: make.int(),
-                result: make.pick(SnapshotProof.Result.allCases), time: make.time(),
+                result: make.pick(SnapshotVerification.Result.allCases), time: make.time(),
                 restoreMilliseconds: make.maybe { $0.int() }, message: make.text())
             proof.replayedRevision = make.maybe { $0.int() }
             proof.damagedSegments = make.list { make in

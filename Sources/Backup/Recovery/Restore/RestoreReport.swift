@@ -15,7 +15,7 @@ public struct RestoreReport: Sendable, Hashable {
     }
 
     /// What proves when the restored state was there.
-    public struct TimeProof: Sendable, Hashable {
+    public struct TimeEvidence: Sendable, Hashable {
         /// It was there at this time at the latest.
         public var notAfter: Timestamp
         public var evidence: String
@@ -87,7 +87,7 @@ public struct RestoreReport: Sendable, Hashable {
     public var losses: [String] = []
     /// Further remarks.
     public var notes: [String] = []
-    public var time: TimeProof?
+    public var time: TimeEvidence?
 
     init(target: RestoreTarget, dataDirectory: String) {
         self.target = target
@@ -142,7 +142,7 @@ extension RestoreReport.Part {
     }
 }
 
-extension RestoreReport.TimeProof {
+extension RestoreReport.TimeEvidence {
     fileprivate var node: Node {
         var node: Mapping = [
             "notAfter": .string(self.notAfter.description), "evidence": .string(self.evidence),

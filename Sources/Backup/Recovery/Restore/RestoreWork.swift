@@ -227,7 +227,7 @@ struct RestoreWork {
                 if let id = (try? EntryContent(entry))?.requestID, id != 0 { requestID = id }
             }
         }
-        var proof = RestoreReport.TimeProof(notAfter: time.bound.time, evidence: time.bound.evidence)
+        var proof = RestoreReport.TimeEvidence(notAfter: time.bound.time, evidence: time.bound.evidence)
         proof.notBefore = TimeChoice.earliest(requestID: requestID, before: time.bound.time)
         proof.quietUntil = time.quietUntil
         proof.nextAt = time.next?.time

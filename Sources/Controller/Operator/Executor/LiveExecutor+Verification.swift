@@ -11,12 +11,12 @@ internal import WALArchive
 
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
-    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths) async throws -> SnapshotProof {
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths) async throws -> SnapshotVerification {
         let path = try SnapshotLocation.parse(manifest.uri).path
         let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
         return try await blocking {
             giveWay()
-            var proof = SnapshotProof(manifest, .checked, at: clock.now())
+            var proof = SnapshotVerification(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {
                 switch level {
                 case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk)
@@ -38,7 +38,7 @@ extension LiveExecutor {
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
     private static func checkArchive(
         after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ disk: any Disk,
-        _ proof: inout SnapshotProof
+        _ proof: inout SnapshotVerification
     ) {
         do {
             guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }

@@ -3,9 +3,9 @@ package import Platform
 package import Resources
 
 extension ModelCluster {
-    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ now: Timestamp) -> SnapshotProof {
-        var proof = SnapshotProof(manifest, level == .restore ? .restored : .checked, at: now)
-        if let obstacle = self.proofObstacle {
+    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ now: Timestamp) -> SnapshotVerification {
+        var proof = SnapshotVerification(manifest, level == .restore ? .restored : .checked, at: now)
+        if let obstacle = self.verificationBlocker {
             proof.result = .unknown
             proof.message = obstacle
         } else if self.damagedSnapshots.contains(manifest.name) {
@@ -16,7 +16,7 @@ extension ModelCluster {
     }
 }
 
-extension SnapshotProof {
+extension SnapshotVerification {
     package init(_ manifest: SnapshotManifest, _ result: Result, at time: Timestamp) {
         self.init(
             snapshot: manifest.name, number: manifest.number, takenAt: manifest.labels.takenAt,

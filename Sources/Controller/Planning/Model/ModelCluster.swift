@@ -93,7 +93,7 @@ public struct ModelCluster: Sendable, Hashable {
     public var snapshots: [SnapshotManifest] = []
     /// The names of damaged snapshots, and why none can be verified now.
     public var damagedSnapshots: Set<String> = []
-    public var proofObstacle: String?
+    public var verificationBlocker: String?
     /// Whether the database that was built for a restore is gone when the restore needs it.
     public var losesStagedData = false
     public var authorities: [AuthorityStatus] = []

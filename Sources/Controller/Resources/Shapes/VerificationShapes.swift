@@ -36,10 +36,10 @@ extension VerificationStatus.Order: Fielded {
     }
 }
 
-extension SnapshotProof: Fielded {
-    package static var blank: SnapshotProof {
+extension SnapshotVerification: Fielded {
+    package static var blank: SnapshotVerification {
         let never = Timestamp(nanoseconds: 0)
-        return SnapshotProof(snapshot: "", number: 0, takenAt: never, revision: 0, result: .unknown, time: never)
+        return SnapshotVerification(snapshot: "", number: 0, takenAt: never, revision: 0, result: .unknown, time: never)
     }
 
     package mutating func fields(_ list: inout Fields) {

@@ -21,7 +21,7 @@ package enum BackupAccount {
         let catalog = BackupCatalog(input.observed, builder.status, includesSpool: true)
         self.addDamage(catalog, builder, to: &report)
         self.addSnapshots(catalog, builder, to: &report)
-        self.addProofs(builder, to: &report)
+        self.addVerifications(builder, to: &report)
         self.addTimes(catalog, builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder.name) }
         self.addNotes(builder, to: &report)
@@ -95,7 +95,7 @@ package enum BackupAccount {
     }
 
     /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.
-    private static func addProofs(_ builder: DecisionBuilder, to report: inout BackupReport) {
+    private static func addVerifications(_ builder: DecisionBuilder, to report: inout BackupReport) {
         guard let known = builder.status.backup.verification else { return }
         for place in report.snapshots.indices {
             guard let proof = known[report.snapshots[place].name], proof.result.isGood else { continue }

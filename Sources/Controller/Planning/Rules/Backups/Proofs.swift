@@ -8,14 +8,14 @@ extension DecisionBuilder {
     /// Of so many proofs by the schedule one is of an older snapshot, where the newest is always a new one.
     private static let olderEach: Int64 = 4
     /// More proofs are not kept in the status.
-    private static let keptProofs = 64
+    private static let keptVerifications = 64
     /// Where one snapshot after the other is damaged, no more than this are taken for it.
     private static let snapshotPause: Duration = .seconds(3600)
 
     // MARK: What came of it
 
     /// Takes down what came of the proof that was under way.
-    mutating func followProof() {
+    mutating func followVerification() {
         guard self.spec.backup?.verification != nil else {
             self.status.backup.verification = nil
             return
@@ -32,7 +32,7 @@ extension DecisionBuilder {
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
             // The catalog needs what was found damaged for as long as the snapshot is there.
-            while known.proofs.count > Self.keptProofs,
+            while known.proofs.count > Self.keptVerifications,
                 let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage })
             {
                 known.proofs.remove(at: index)
@@ -44,7 +44,7 @@ extension DecisionBuilder {
     }
 
     /// Tells of a proof, and asks for a new snapshot where one is damaged.
-    private mutating func tell(_ proof: SnapshotProof, _ known: VerificationStatus) {
+    private mutating func tell(_ proof: SnapshotVerification, _ known: VerificationStatus) {
         if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.words).") }
         if proof.result == .unknown { self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning) }
         if proof.result == .damaged { self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning) }
@@ -75,13 +75,13 @@ extension DecisionBuilder {
     // MARK: What is proven next
 
     /// Starts the verification that is due.
-    mutating func proveSnapshots() -> RuleResult? {
+    mutating func verifySnapshots() -> RuleResult? {
         guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
             !self.input.isPlan,
             // A snapshot that retention is removing is still listed, and must not be chosen.
             self.jobs[.retention] == nil
         else { return nil }
-        self.orderProof(spec, snapshots)
+        self.requestVerification(spec, snapshots)
         guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
         guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
             // Somebody has removed it.
@@ -94,7 +94,7 @@ extension DecisionBuilder {
             yielding: true)
     }
 
-    private mutating func orderProof(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest]) {
+    private mutating func requestVerification(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest]) {
         guard var known = self.status.backup.verification, known.underWay == nil, let newest = snapshots.last else { return }
         defer { self.status.backup.verification = known }
         if let damage = known.damage, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
@@ -139,14 +139,14 @@ extension DecisionBuilder {
 
 extension VerificationStatus {
     /// Whether a snapshot was put to the proof after another one was found to be damaged.
-    fileprivate func hasTried(_ snapshot: SnapshotManifest, since damage: SnapshotProof) -> Bool {
+    fileprivate func hasTried(_ snapshot: SnapshotManifest, since damage: SnapshotVerification) -> Bool {
         guard let index = self.proofs.firstIndex(of: damage) else { return false }
         return self.proofs[index...].contains { $0.snapshot == snapshot.name }
     }
 }
 
 extension SnapshotManifest {
-    fileprivate func isNewer(than proof: SnapshotProof) -> Bool {
+    fileprivate func isNewer(than proof: SnapshotVerification) -> Bool {
         self.number != proof.number ? self.number > proof.number : self.labels.takenAt > proof.takenAt
     }
 }

@@ -4,11 +4,11 @@ import Testing
 @testable import Recovery
 
 /// When a restored state was there, as people read it.
-@Suite struct TimeProofTests {
+@Suite struct TimeEvidenceTests {
     private static func at(_ second: Int64) -> Timestamp { Timestamp(seconds: 1_795_388_576 + second) }
 
     @Test func everyFactIsSaidOnce() {
-        var proof = RestoreReport.TimeProof(notAfter: Self.at(0), evidence: "the archive saw it")
+        var proof = RestoreReport.TimeEvidence(notAfter: Self.at(0), evidence: "the archive saw it")
         #expect(proof.sentences == ["by 2026-11-22T23:02:56Z, when the archive saw it"])
         (proof.notBefore, proof.quietUntil) = (Self.at(-56), Self.at(4))
         (proof.nextAt, proof.nextEvidence, proof.undecided) = (Self.at(9), "a.wal was last written to", 12)

@@ -10,7 +10,7 @@ import Testing
 @testable import Planning
 
 @Suite("Proofs of snapshots")
-struct ProofTests {
+struct VerificationTests {
     /// A cluster that has snapshots by these names, and proofs each minute.
     private static func play(
         _ snapshots: [String] = ["a"], keep: Int = 10, _ change: (inout VerificationSpec) -> Void = { _ in }
@@ -150,7 +150,7 @@ struct ProofTests {
     @Test("A proof that could not be made is no failure, and stops nothing")
     func obstacle() {
         var play = Self.play(["a", "b"])
-        play.model.proofObstacle = "there is no room"
+        play.model.verificationBlocker = "there is no room"
         #expect(play.run { Self.condition($0)?.reason == "NotProven" })
         #expect(Self.condition(play)?.status == .unknown)
         #expect(Self.condition(play)?.message.contains("there is no room") == true)

@@ -8,7 +8,7 @@ internal import YAML
 
 extension EndToEnd {
     @Suite("Proofs of snapshots", .enabled(if: !EtcdVersion.enabled.isEmpty))
-    struct ProofTests {
+    struct VerificationTests {
         /// A cluster of one member, and where its snapshots are.
         private struct Case: Sendable {
             var spec: Spec

@@ -8,7 +8,7 @@ import Testing
 @testable import Recovery
 
 /// Snapshots that are put to the proof, and HashKV of a file at any revision.
-@Suite struct ProofTests {
+@Suite struct VerificationTests {
     /// With room for all keys, and for so few that many rounds are needed.
     @Test(arguments: 0..<30 as Range<UInt64>)
     func hashesAreTheStoresAtEachRevision(seed: UInt64) throws {
