@@ -7,8 +7,8 @@ public import Platform
 /// It needs `s3:GetObject`, `s3:PutObject`, `s3:DeleteObject`, `s3:AbortMultipartUpload` on the files, and `s3:ListBucket` and
 /// `s3:ListBucketMultipartUploads` on the bucket.
 public final class S3Files: BackupFiles {
-    let client: StoreClient
-    let conditions: StoreConditions
+    let client: S3Client
+    let conditions: ConditionalWriteProbe
 
     public var uri: String { self.client.place.uri }
 
@@ -21,23 +21,23 @@ public final class S3Files: BackupFiles {
     ///   - disk: Has the files of credentials and authorities.
     /// - Throws: ``BackupError/Code/refused`` where the place cannot be one.
     public convenience init(
-        _ place: S3Location, environment: [String: String], over connection: any StoreConnection,
+        _ place: S3Location, environment: [String: String], over connection: any S3Transport,
         disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(), readSecret: ReadSecret? = nil
     ) throws(BackupError) {
         try self.init(
-            place, environment: environment, over: connection, disk: disk, clock: clock, limits: StoreLimits(),
+            place, environment: environment, over: connection, disk: disk, clock: clock, limits: S3Limits(),
             readSecret: readSecret
         ) { wait in usleep(UInt32(clamping: wait.nanoseconds / 1000)) }
     }
 
     init(
-        _ place: S3Location, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
-        clock: any WallClock, limits: StoreLimits, readSecret: ReadSecret? = nil, pause: @escaping @Sendable (Duration) -> Void
+        _ place: S3Location, environment: [String: String], over connection: any S3Transport, disk: any Disk,
+        clock: any WallClock, limits: S3Limits, readSecret: ReadSecret? = nil, pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
-        self.client = try StoreClient(
+        self.client = try S3Client(
             place, environment: environment, over: connection, disk: disk, clock: clock, limits: limits, readSecret: readSecret,
             pause: pause)
-        self.conditions = StoreConditions(self.client)
+        self.conditions = ConditionalWriteProbe(self.client)
     }
 
     /// The whole name of a file in the bucket.
@@ -75,7 +75,7 @@ public final class S3Files: BackupFiles {
     ) throws(BackupError) {
         var token: String?
         while true {
-            var request = StoreRequest(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
+            var request = S3Request(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
             request.query = [("list-type", "2"), ("prefix", self.client.place.key(prefix))]
             if let delimiter { request.query.append(("delimiter", delimiter)) }
             if let token { request.query.append(("continuation-token", token)) }
@@ -97,7 +97,7 @@ public final class S3Files: BackupFiles {
             guard found.name.hasPrefix(start) else { return nil }
             var file = found
             file.name = String(found.name.dropFirst(start.count))
-            return isFileName(file.name) && !file.name.hasPrefix(StoreConditions.prefix) ? file : nil
+            return isFileName(file.name) && !file.name.hasPrefix(ConditionalWriteProbe.prefix) ? file : nil
         }
         return files.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
@@ -106,13 +106,13 @@ public final class S3Files: BackupFiles {
     public func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.stat(name, tries: 4) }
 
     private func stat(_ name: String, tries: Int) throws(BackupError) -> BackupFile? {
-        var request = StoreRequest(method: "GET", key: try self.key(name), right: "s3:GetObject", tries: tries)
+        var request = S3Request(method: "GET", key: try self.key(name), right: "s3:GetObject", tries: tries)
         request.headers = [("range", "bytes=0-0")]
         var response = try self.client.call(request, accepting: ["NoSuchKey", "InvalidRange"])
         if response.code == "NoSuchKey" { return nil }
         if let range = response.range, response.tag != nil { return try self.file(name, range.size, response) }
         // An empty file has no first byte.
-        request = StoreRequest(method: "HEAD", key: request.key, right: "s3:GetObject", tries: tries)
+        request = S3Request(method: "HEAD", key: request.key, right: "s3:GetObject", tries: tries)
         response = try self.client.call(request, accepting: ["NoSuchKey"])
         if response.code == "NoSuchKey" { return nil }
         guard let size = response.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
@@ -122,7 +122,7 @@ public final class S3Files: BackupFiles {
     }
 
     /// What an answer says of a file.
-    func file(_ name: String, _ size: Int64, _ response: StoreAnswer) throws(BackupError) -> BackupFile {
+    func file(_ name: String, _ size: Int64, _ response: S3Response) throws(BackupError) -> BackupFile {
         guard let tag = response.tag ?? response.document?["ETag"].map(unquoted), !tag.isEmpty else {
             throw BackupError(.unavailable, "\(self.uri)/\(name): the store's answer has no ETag")
         }
@@ -175,11 +175,11 @@ public final class S3Files: BackupFiles {
     private func readPart(
         _ name: String, at offset: Int64, count: Int, tag: String? = nil, isConditional: Bool = true, tries: Int = 4
     ) throws(BackupError) -> Part {
-        var request = StoreRequest(
+        var request = S3Request(
             method: "GET", key: try self.key(name), right: "s3:GetObject", mostBytes: count, tries: tries)
         request.headers = [("range", "bytes=\(offset)-\(offset + Int64(count) - 1)")]
         request.brings = count
-        if let tag, isConditional { request.headers += StoreConditions.headers(.unchanged(tag)) }
+        if let tag, isConditional { request.headers += ConditionalWriteProbe.headers(.unchanged(tag)) }
         let refusals: Set = tag == nil ? ["InvalidRange"] : ["InvalidRange", "PreconditionFailed", "NoSuchKey"]
         let response = try self.client.call(request, accepting: refusals)
         if response.code == "InvalidRange" { return Part(bytes: [], size: 0) }
@@ -208,9 +208,9 @@ public final class S3Files: BackupFiles {
 
     @discardableResult
     public func put(_ name: String, _ body: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
-        var request = StoreRequest(method: "PUT", key: try self.key(name), body: body, right: "s3:PutObject")
+        var request = S3Request(method: "PUT", key: try self.key(name), body: body, right: "s3:PutObject")
         try self.conditions.require(condition)
-        request.headers = StoreConditions.headers(condition)
+        request.headers = ConditionalWriteProbe.headers(condition)
         let (isConditional, hashes) = (condition != .always, BodyHashes(body))
         request.hashes = hashes
         // A lost answer looks like a conflict: our own bytes there mean that it was us.
@@ -239,7 +239,7 @@ public final class S3Files: BackupFiles {
     }
 
     /// What a write would have been answered, if a file has these very bytes: then it was us who wrote it.
-    func find(_ name: String, _ pieces: [Piece], tries: Int) throws(BackupError) -> StoreAnswer? {
+    func find(_ name: String, _ pieces: [Piece], tries: Int) throws(BackupError) -> S3Response? {
         guard let file = try self.stat(name, tries: tries), file.size == pieces.reduce(0, { $0 + Int64($1.size) }) else {
             return nil
         }
@@ -249,7 +249,7 @@ public final class S3Files: BackupFiles {
             guard BodyHashes(part.bytes).sha256 == piece.sha256 else { return nil }
             offset += Int64(piece.size)
         }
-        return StoreAnswer(status: 200, headers: ["etag": file.tag], body: [])
+        return S3Response(status: 200, headers: ["etag": file.tag], body: [])
     }
 
     public func upload(_ name: String) throws(BackupError) -> any BackupUpload {
@@ -261,7 +261,7 @@ public final class S3Files: BackupFiles {
 
     public func remove(_ names: [String]) throws(BackupError) {
         for name in names {
-            let request = StoreRequest(method: "DELETE", key: try self.key(name), right: "s3:DeleteObject")
+            let request = S3Request(method: "DELETE", key: try self.key(name), right: "s3:DeleteObject")
             _ = try self.client.call(request, accepting: ["NoSuchKey"])
         }
     }
@@ -271,7 +271,7 @@ public final class S3Files: BackupFiles {
 
     /// Uploads that nobody completes are kept for ever, seen by no LIST, and billed.
     public func sweep() throws(BackupError) {
-        var request = StoreRequest(
+        var request = S3Request(
             method: "GET", key: "", right: "s3:ListBucketMultipartUploads", root: "ListMultipartUploadsResult")
         let query = [("uploads", ""), ("prefix", self.client.place.key(""))]
         request.query = query
@@ -294,7 +294,7 @@ public final class S3Files: BackupFiles {
     }
 
     /// Drops an upload of a list, if it is ours and was begun before a time.
-    private func drop(_ upload: AnswerElement, before time: Timestamp) throws(BackupError) {
+    private func drop(_ upload: XMLElement, before time: Timestamp) throws(BackupError) {
         guard let key = upload["Key"], key.hasPrefix(self.client.place.key("")), let id = upload["UploadId"], !id.isEmpty,
             let begun = upload["Initiated"].flatMap({ Timestamp(rfc3339: $0) }), begun < time
         else { return }
@@ -307,10 +307,10 @@ extension S3Location {
     func key(_ name: String) -> String { self.prefix.isEmpty ? name : "\(self.prefix)/\(name)" }
 }
 
-extension StoreClient {
+extension S3Client {
     /// Drops the parts of an upload. It is no error if there is none.
     func drop(upload id: String, of key: String) throws(BackupError) {
-        var request = StoreRequest(method: "DELETE", key: key, right: "s3:AbortMultipartUpload")
+        var request = S3Request(method: "DELETE", key: key, right: "s3:AbortMultipartUpload")
         request.query = [("uploadId", id)]
         _ = try self.call(request, accepting: ["NoSuchUpload", "NoSuchKey"])
     }
@@ -326,7 +326,7 @@ struct ObjectPage {
     var next: String?
 
     /// Nil for what is no such page.
-    init?(_ document: AnswerElement?) {
+    init?(_ document: XMLElement?) {
         guard let document else { return nil }
         for object in document.all("Contents") {
             guard let key = object["Key"], let size = object["Size"].flatMap({ Int64($0) }), size >= 0,

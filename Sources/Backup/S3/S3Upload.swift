@@ -35,7 +35,7 @@ final class S3Upload: BackupUpload {
         self.state = Mutex(State())
     }
 
-    private var client: StoreClient { self.files.client }
+    private var client: S3Client { self.files.client }
     private var key: String { self.client.place.key(self.name) }
 
     func write(_ bytes: [UInt8]) throws(BackupError) {
@@ -65,7 +65,7 @@ final class S3Upload: BackupUpload {
         while state.onTheirWay >= Self.mostOnTheirWay { try self.receive(&state) }
         state.count += 1
         let number = state.count
-        var request = StoreRequest(method: "PUT", key: self.key, body: state.buffer, right: "s3:PutObject")
+        var request = S3Request(method: "PUT", key: self.key, body: state.buffer, right: "s3:PutObject")
         request.query = [("partNumber", "\(number)"), ("uploadId", id)]
         request.tries = 8
         state.buffer = []
@@ -75,7 +75,7 @@ final class S3Upload: BackupUpload {
         }
     }
 
-    private static func send(_ request: StoreRequest, _ number: Int, _ client: StoreClient) throws(BackupError) -> Part {
+    private static func send(_ request: S3Request, _ number: Int, _ client: S3Client) throws(BackupError) -> Part {
         var request = request
         let body = request.body ?? []
         let hashes = BodyHashes(body)
@@ -101,7 +101,7 @@ final class S3Upload: BackupUpload {
 
     /// - Returns: The id of the upload.
     private func begin() throws(BackupError) -> String {
-        var request = StoreRequest(
+        var request = S3Request(
             method: "POST", key: self.key, body: [], right: "s3:PutObject", root: "InitiateMultipartUploadResult")
         request.query = [("uploads", "")]
         let response = try self.client.call(request)
@@ -135,11 +135,11 @@ final class S3Upload: BackupUpload {
         let list = parts.map { "<Part><PartNumber>\($0.number)</PartNumber><ETag>\(escaped($0.tag))</ETag></Part>" }.joined()
         let body =
             "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\(list)</CompleteMultipartUpload>"
-        var request = StoreRequest(
+        var request = S3Request(
             method: "POST", key: self.key, body: Array(body.utf8), right: "s3:PutObject",
             root: "CompleteMultipartUploadResult")
         request.query = [("uploadId", state.id ?? "")]
-        request.headers = [("content-type", "application/xml")] + StoreConditions.headers(.absent)
+        request.headers = [("content-type", "application/xml")] + ConditionalWriteProbe.headers(.absent)
         request.isLong = true
         let response = try self.client.call(request, accepting: ["PreconditionFailed"]) { tries throws(BackupError) in
             try self.files.find(self.name, parts.map(\.content), tries: tries)

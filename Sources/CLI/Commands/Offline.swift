@@ -10,7 +10,7 @@ internal import YAML
 /// describes. What is read of them is kept until the command ends, in `TMPDIR` or `/var/tmp`: `/tmp` may be memory.
 func backupDisk() -> any Disk {
     BackupDisk(
-        RealDisk(), stores: OpenStores.shared, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp", keeps: nil)
+        RealDisk(), stores: BackupStoreCache.shared, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp", keeps: nil)
 }
 
 /// The output of a command that needs no controller.

@@ -60,7 +60,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// Why the snapshots are not known.
     public var backupFailure: String?
     /// What is wrong with the backup store. ``snapshots`` may be known all the same, from before.
-    public var storeTrouble: StoreTrouble?
+    public var storeTrouble: BackupStoreProblem?
     /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
     /// their time tells how old they are.
     public var metrics: [String: MemberMetrics] = [:]
@@ -80,7 +80,7 @@ public struct ArchiveListing: Sendable, Hashable {
 }
 
 /// Why a backup store cannot be read, and since when.
-public struct StoreTrouble: Sendable, Hashable {
+public struct BackupStoreProblem: Sendable, Hashable {
     public var error: BackupError
     /// Nil where nobody remembers.
     public var since: Timestamp?

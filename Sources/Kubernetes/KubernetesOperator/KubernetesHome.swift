@@ -92,10 +92,10 @@ package final class KubernetesHome: Sendable {
 
     /// - Parameter local: A store of this machine's. It may be empty, and holds nothing that Kubernetes does not have.
     package func store(over local: any StoreClient) -> KubernetesState {
-        let pushed = PushedStore(
+        let pushed = KubernetesBackedStore(
             local, to: self.client, namespace: self.namespace, watched: self.place.namespace, selected: self.place.selected,
             policy: self.policy, clock: self.clock, log: self.log)
-        return KubernetesState(local: local, pushed: pushed, held: HeldStore(pushed)) { self.isStandby }
+        return KubernetesState(local: local, pushed: pushed, held: LeaseGatedStore(pushed)) { self.isStandby }
     }
 
     /// Members in pods.
@@ -204,7 +204,7 @@ package final class KubernetesHome: Sendable {
 /// The stores of an operator, the innermost first.
 package struct KubernetesState: Sendable {
     package var local: any StoreClient
-    var pushed: PushedStore
-    package var held: HeldStore
+    var pushed: KubernetesBackedStore
+    package var held: LeaseGatedStore
     package var isStandby: @Sendable () -> Bool
 }

@@ -12,7 +12,7 @@ import Testing
             <!-- a list --><x:List xmlns:x='urn:x' note="a > b"><Key>a&amp;b&#x41;&#66;</Key><Key/>
             <Key><![CDATA[<&]]></Key></x:List>
             """
-        let list = AnswerXML.read(Array(text.utf8))
+        let list = XMLReader.read(Array(text.utf8))
         #expect(list?.name == "List")
         #expect(list?.all("Key").map(\.text) == ["a&bAB", "", "<&"])
         #expect(list?["Key"] == "a&bAB")
@@ -25,7 +25,7 @@ import Testing
         String(repeating: "<a>", count: 5000) + String(repeating: "</a>", count: 5000),
     ])
     func noXML(text: String) {
-        #expect(AnswerXML.read(Array(text.utf8)) == nil)
+        #expect(XMLReader.read(Array(text.utf8)) == nil)
     }
 
     /// Whatever comes in, the reader ends with an element or with none.
@@ -42,17 +42,17 @@ import Testing
                 default: bytes.insert(whole.randomElement(using: &random)!, at: place)
                 }
             }
-            _ = AnswerXML.read(bytes)
+            _ = XMLReader.read(bytes)
         }
     }
 
-    private func answer(_ status: Int, _ code: String = "", headers: [String: String] = [:]) -> StoreAnswer {
+    private func answer(_ status: Int, _ code: String = "", headers: [String: String] = [:]) -> S3Response {
         let body = code.isEmpty ? "" : "<Error><Code>\(code)</Code><Message>two\nlines</Message></Error>"
-        return StoreAnswer(status: status, headers: headers, body: Array(body.utf8))
+        return S3Response(status: status, headers: headers, body: Array(body.utf8))
     }
 
     @Test(arguments: [
-        (403, "SignatureDoesNotMatch", Reaction.correct(.credentials)), (403, "InvalidAccessKeyId", .correct(.credentials)),
+        (403, "SignatureDoesNotMatch", RetryDecision.correct(.credentials)), (403, "InvalidAccessKeyId", .correct(.credentials)),
         (400, "ExpiredToken", .correct(.credentials)), (403, "RequestTimeTooSkewed", .correct(.clock)),
         (403, "InvalidObjectState", .report(.refused)),
         (403, "AccessDenied", .report(.denied)), (403, "", .report(.denied)), (404, "NoSuchBucket", .report(.unavailable)),
@@ -66,21 +66,21 @@ import Testing
         (412, "", .report(.conflict)), (409, "ConditionalRequestConflict", .again(isDoubtful: false)),
         (400, "EntityTooSmall", .report(.refused)),
     ])
-    func reactions(status: Int, code: String, reaction: Reaction) {
-        #expect(Reaction(to: self.answer(status, code)) == reaction)
+    func reactions(status: Int, code: String, reaction: RetryDecision) {
+        #expect(RetryDecision(to: self.answer(status, code)) == reaction)
     }
 
     @Test("An error can come with a good status, and a good status with something else")
     func goodStatus() {
         let error = "<Error><Code>InternalError</Code></Error>"
         func code(_ body: String, _ root: String?) -> String {
-            StoreAnswer(status: 200, headers: [:], body: Array(body.utf8), root: root).code
+            S3Response(status: 200, headers: [:], body: Array(body.utf8), root: root).code
         }
         #expect(code(error, "Result") == "InternalError")
         #expect(code("<Result/>", "Result") == "")
-        #expect(code("<html/>", "Result") == StoreAnswer.broken)
-        #expect(code("", "Result") == StoreAnswer.broken)
-        #expect(StoreAnswer(status: 404, headers: [:], body: Array("<html>".utf8)).code == StoreAnswer.broken)
+        #expect(code("<html/>", "Result") == S3Response.broken)
+        #expect(code("", "Result") == S3Response.broken)
+        #expect(S3Response(status: 404, headers: [:], body: Array("<html>".utf8)).code == S3Response.broken)
         // A file may say what it likes.
         #expect(code(error, nil) == "")
         #expect(self.answer(400, "Other").message == "two lines")

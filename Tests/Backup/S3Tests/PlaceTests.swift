@@ -10,7 +10,7 @@ import Testing
         _ addressing: S3Location.Addressing? = nil, environment: [String: String] = [:]
     ) throws(BackupError) -> String {
         let place = S3Location(endpoint: endpoint, bucket: bucket, prefix: prefix, addressing: addressing)
-        let address = try StoreAddress(of: place, region: region, environment: environment)
+        let address = try S3Address(of: place, region: region, environment: environment)
         return "\(address.scheme)://\(address.host)\(address.path("a b"))"
     }
 

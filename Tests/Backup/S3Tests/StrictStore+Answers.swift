@@ -195,7 +195,7 @@ extension StrictStore {
             state.uploads[id] = nil
             return StrictAnswer(204)
         case "POST":
-            guard let list = AnswerXML.read(body), list.name == "CompleteMultipartUpload" else {
+            guard let list = XMLReader.read(body), list.name == "CompleteMultipartUpload" else {
                 return StrictAnswer(400, "MalformedXML")
             }
             if let refusal = self.condition(request, upload.key, state) { return refusal }

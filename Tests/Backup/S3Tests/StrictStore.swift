@@ -6,7 +6,7 @@ import TestSupport
 
 /// A small S3 store in memory that takes nothing which S3 might refuse: it checks signatures, hashes, times, conditions, and
 /// the order and sizes of parts. It does what a test asks for to single requests.
-final class StrictStore: StoreConnection {
+final class StrictStore: S3Transport {
     /// What happens to one request.
     enum Fault: Sendable, Hashable {
         /// The connection ends before all of the request is there.
@@ -85,7 +85,7 @@ final class StrictStore: StoreConnection {
     /// The contents by name, in the bucket.
     var contents: [String: [UInt8]] { self.state.withLock { $0.objects.mapValues(\.bytes) } }
 
-    func send(_ call: StoreCall) throws(StoreSilence) -> StoreReply {
+    func send(_ call: S3HTTPRequest) throws(S3TransportError) -> S3HTTPResponse {
         let request = StrictRequest(call)
         let fault = self.state.withLock { state in
             defer { state.count += 1 }
@@ -99,13 +99,13 @@ final class StrictStore: StoreConnection {
         }
         var response: StrictAnswer
         switch fault {
-        case .cutRequest: throw StoreSilence("it closed the connection")
+        case .cutRequest: throw S3TransportError("it closed the connection")
         case .lostAnswer:
             _ = self.answer(request, call.body ?? [])
-            throw StoreSilence("not within 10 seconds")
+            throw S3TransportError("not within 10 seconds")
         case .hang:
             self.clock.advance(by: call.limit)
-            throw StoreSilence("not within \(call.limit)")
+            throw S3TransportError("not within \(call.limit)")
         case .status(let status, let code, let after):
             response = StrictAnswer(status, code)
             if let after { response.headers["retry-after"] = "\(after)" }
@@ -117,8 +117,8 @@ final class StrictStore: StoreConnection {
         response.headers["date"] = httpDate(self.now)
         response.headers["content-length"] = "\(response.body.count)"
         if request.method == "HEAD" { response.body = [] }
-        guard response.body.count <= call.mostBytes else { throw StoreSilence("it sends more than was asked for") }
-        return StoreReply(status: response.status, headers: response.headers, body: response.body)
+        guard response.body.count <= call.mostBytes else { throw S3TransportError("it sends more than was asked for") }
+        return S3HTTPResponse(status: response.status, headers: response.headers, body: response.body)
     }
 
     var now: Timestamp { self.clock.now() + self.state.withLock { $0.skew } }
@@ -145,7 +145,7 @@ struct StrictRequest {
     /// A value of the query, decoded.
     subscript(_ name: String) -> String? { self.query.first { $0.name == name }.map { Self.decoded($0.value) } }
 
-    init(_ call: StoreCall) {
+    init(_ call: S3HTTPRequest) {
         self.method = call.method
         // What follows `http://host`.
         self.target = String(call.url.dropFirst(7).drop { $0 != "/" })

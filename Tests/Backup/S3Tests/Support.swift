@@ -17,7 +17,7 @@ extension StrictStore {
         let environment = environment ?? ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "testsecret"]
         return try S3Files(
             place, environment: environment, over: self, disk: disk, clock: self.clock,
-            limits: StoreLimits(part: self.part), readSecret: { _ in secret ?? [:] },
+            limits: S3Limits(part: self.part), readSecret: { _ in secret ?? [:] },
             pause: { wait in waits.all.withLock { $0.append(wait) } })
     }
 }

@@ -76,7 +76,7 @@ struct KubernetesHomeTests {
     @Test("The store is open only while the lease is held")
     func heldStore() async throws {
         let local = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
-        let held = HeldStore(local)
+        let held = LeaseGatedStore(local)
         let isHeld = Mutex(true)
         func put() async -> EtcdError.Code? {
             do throws(EtcdError) { _ = try await held.put(PutRequest(key: [1], value: [2])) } catch { return error.code }

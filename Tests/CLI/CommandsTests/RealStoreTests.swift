@@ -84,8 +84,8 @@ extension SeaweedFS {
     fileprivate func files(bucket: String = "backups", secret: String = "testsecret") throws -> S3Files {
         let place = S3Location(endpoint: self.url, bucket: bucket, prefix: "etcd/orders")
         return try S3Files(
-            place, environment: ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": secret], over: HTTPStoreConnection(),
-            disk: RealDisk(), clock: SystemClock(), limits: StoreLimits(part: 5 << 20)
+            place, environment: ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": secret], over: HTTPS3Transport(),
+            disk: RealDisk(), clock: SystemClock(), limits: S3Limits(part: 5 << 20)
         ) { wait in usleep(UInt32(clamping: wait.nanoseconds / 1000)) }
     }
 

@@ -46,7 +46,7 @@ struct RecoverStoreTests {
 
     private func takeover(_ stores: [BackupLocation]) -> Takeover {
         let (disk, bucket) = (self.disk, self.bucket)
-        let buckets = OpenStores { place throws(BackupError) in
+        let buckets = BackupStoreCache { place throws(BackupError) in
             if place.isInBucket { return bucket }
             return DirectoryFiles(path: place.path, disk: disk)
         }

@@ -42,7 +42,7 @@ struct RecoverTests {
     ) -> Takeover {
         Takeover(
             directories: [], stores: stores, keyFile: "/keys", runtime: runtime,
-            buckets: OpenStores { place throws(BackupError) in DirectoryFiles(path: place.path, disk: disk) }, disk: disk,
+            buckets: BackupStoreCache { place throws(BackupError) in DirectoryFiles(path: place.path, disk: disk) }, disk: disk,
             clock: SystemClock())
     }
 

@@ -87,7 +87,7 @@ struct SecuredTests {
         defer { etcd.kill() }
         let connector = GRPCConnector()
         func refusal(_ files: TLSFiles) async throws -> String {
-            let store = SecuredStore(
+            let store = TLSEtcdStore(
                 endpoints: [url], timeout: .seconds(30), identity: try ClientIdentity(files) { _ in }, connector: connector)
             do throws(EtcdError) {
                 _ = try await store.put(PutRequest(key: [1], value: [2]))

@@ -29,7 +29,7 @@ import Testing
             let store = FakeStore(clock: clock)
             if isShared { store.write("/theirs", "x") }
             for value in 0..<9 { store.write("/notes/a", "\(value)") }
-            let kept = KeptStore(store, prefix: "/notes/", clock: clock, log: silence)
+            let kept = CompactingStore(store, prefix: "/notes/", clock: clock, log: silence)
             await kept.tendOnce()
             await clock.run(for: .seconds(301))
             await kept.tendOnce()

@@ -147,7 +147,7 @@ struct BucketTests {
             }
         }
         let since = clock.now()
-        #expect(await look() == .init(trouble: StoreTrouble(error, since: since, askedAt: since)))
+        #expect(await look() == .init(trouble: BackupStoreProblem(error, since: since, askedAt: since)))
         clock.advance(by: .seconds(4))
         let again = await look().trouble
         #expect(again?.since == since && again?.askedAt == since && store.count == 1)
@@ -168,7 +168,7 @@ struct BucketTests {
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         func ready(_ code: BackupError.Code, since seconds: Int64) -> Condition? {
             var input = play.input
-            input.observed.storeTrouble = StoreTrouble(BackupError(code, "s3://b: no"), since: input.now - .seconds(seconds))
+            input.observed.storeTrouble = BackupStoreProblem(BackupError(code, "s3://b: no"), since: input.now - .seconds(seconds))
             return decide(input).status.conditions.first { $0.type == "BackupReady" }
         }
         #expect(ready(.unavailable, since: 59)?.status == .true)
@@ -188,7 +188,7 @@ struct BucketTests {
         var play = Play(replicas: 1) { $0.backup = BackupSpec() }
         #expect(play.run { $0.isSettled })
         var input = play.input
-        input.observed.storeTrouble = StoreTrouble(
+        input.observed.storeTrouble = BackupStoreProblem(
             BackupError(.unavailable, "there is no bucket", isLasting: true), since: input.now)
         let condition = decide(input).status.conditions.first { $0.type == "BackupReady" }
         #expect(condition?.reason == "StoreUnavailable" && condition?.message.hasPrefix("there is no bucket") == true)
@@ -203,7 +203,7 @@ struct BucketTests {
         order.metadata.creationTimestamp = input.now - .seconds(3)
         input.requests.snapshots = [order]
         func ordered(_ error: BackupError, asked seconds: Int64) throws -> EtcdSnapshotStatus {
-            input.observed.storeTrouble = StoreTrouble(error, since: input.now, askedAt: input.now - .seconds(seconds))
+            input.observed.storeTrouble = BackupStoreProblem(error, since: input.now, askedAt: input.now - .seconds(seconds))
             return try #require(decide(input).snapshots.first).status
         }
         let denied = BackupError(.denied, "the key may not list")
@@ -235,7 +235,7 @@ struct BucketTests {
         play.cluster.spec.backup?.retention.keepLast = 1
         var input = play.input
         #expect(decide(input).action?.name == "RemoveSnapshot")
-        input.observed.storeTrouble = StoreTrouble(BackupError(.unavailable, "no answer"), since: input.now)
+        input.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "no answer"), since: input.now)
         #expect(decide(input).action == nil)
         input.requests.snapshots = [Self.order("c")]
         let decision = decide(input)
@@ -250,7 +250,7 @@ struct BucketTests {
         var input = play.input
         (input.observed.snapshots, input.observed.backupFailure) = (nil, "no answer")
         for (seconds, phase) in [(599, RestorePhase.pending), (600, .failed)] {
-            input.observed.storeTrouble = StoreTrouble(
+            input.observed.storeTrouble = BackupStoreProblem(
                 BackupError(.unavailable, "no answer"), since: input.now - .seconds(seconds))
             #expect(decide(input).restores.map(\.status.phase) == [phase])
         }

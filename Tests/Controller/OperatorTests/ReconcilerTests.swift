@@ -257,10 +257,10 @@ struct ReconcilerTests {
         #expect(bench.executor.model.withLock { $0.nodes.count == 1 && $0.nodes[0].pid != nil })
 
         // Who asks for the cluster is told.
-        let kept = KeptStore(
+        let kept = CompactingStore(
             FullStore(store: bench.store), prefix: ObjectKey.root, clock: bench.executor.clock,
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let told = ObjectReader(ToldStore(kept))
+        let told = ObjectReader(StalenessReportingStore(kept))
         let before = try #require(try await told.list(EtcdCluster.self).items.first)
         #expect(!before.status.conditions.contains { $0.type == "StatusStored" })
         await #expect(throws: EtcdError.self) { _ = try await kept.put(PutRequest(key: [1], value: [1])) }

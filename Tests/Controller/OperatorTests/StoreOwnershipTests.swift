@@ -46,7 +46,7 @@ struct StoreOwnershipTests {
             if !hasBackup { input.cluster.spec.backup = nil }
             input.observed.snapshots = nil
             input.observed.backupFailure = error.message
-            input.observed.storeTrouble = StoreTrouble(error, since: input.now)
+            input.observed.storeTrouble = BackupStoreProblem(error, since: input.now)
             return decide(input)
         }
         let (denied, slow) = (decision(BackupError(.denied, "no key")), decision(BackupError(.unavailable, "no response")))

@@ -78,7 +78,7 @@ private struct StoredObjects {
     private let disk = SimulatedDisk(seed: 1)
     private let home: String
     private let client: KubernetesClient
-    private let pushed: PushedStore
+    private let pushed: KubernetesBackedStore
     private var objects: ObjectStore { ObjectStore(self.pushed) }
 
     init(_ items: [Node]) async throws {
@@ -90,7 +90,7 @@ private struct StoredObjects {
         self.client = KubernetesClient(self.server, clock: self.clock)
         let secret = items.first { $0["kind"] == "Secret" && $0.name == OperatorSecret.name }
         self.home = try #require(secret).namespace
-        self.pushed = PushedStore(
+        self.pushed = KubernetesBackedStore(
             try await EmbeddedStore.open(directory: "/store", disk: self.disk), to: self.client, namespace: self.home,
             clock: self.clock, log: Logger(label: "stored") { _ in SwiftLogNoOpLogHandler() })
     }

@@ -39,6 +39,6 @@ struct Bucket: Sendable {
 
     private func files(of prefix: String, credentials: String) throws -> any BackupFiles {
         let place = S3Location(endpoint: self.server.url, bucket: Self.name, prefix: prefix, credentialsFile: credentials)
-        return try OpenStores().files(of: .s3(place))
+        return try BackupStoreCache().files(of: .s3(place))
     }
 }

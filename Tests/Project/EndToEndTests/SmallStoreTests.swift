@@ -21,7 +21,7 @@ extension EndToEnd {
             let store = try await EtcdProcess.start(try EtcdBinary.find(.v35), extra: ["--quota-backend-bytes=12582912"])
             let connector = GRPCConnector()
             let log = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-            let kept = KeptStore(
+            let kept = CompactingStore(
                 connector.connect(to: [store.clientURL], timeout: .seconds(5)), prefix: ObjectKey.root, clock: SystemClock(),
                 log: log
             ) { [connector.connect(to: [store.clientURL], timeout: .seconds(30))] }

@@ -242,7 +242,7 @@ private struct TestController {
         let processes = ProcessRuntime(settings: settings)
         return Takeover(
             directories: [], stores: stores.map { .directory($0) }, keyFile: self.keyFile,
-            runtime: ChosenRuntime(processes: processes, hosts: self.hosts, pods: nil), buckets: OpenStores.shared,
+            runtime: ChosenRuntime(processes: processes, hosts: self.hosts, pods: nil), buckets: BackupStoreCache.shared,
             disk: HostsDisk(own: RealDisk(), remote: [self.hosts]), clock: SystemClock())
     }
 }

@@ -40,7 +40,7 @@ enum Controller {
         let pods = home?.pods(
             dataDirectory: options.dataDirectory, store: memory.client, issuer: machines, authorities: authorities, disk: disk)
         let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
-        let stores = OpenStores.shared
+        let stores = BackupStoreCache.shared
         // Reads the members' data on all machines, and what is in backup stores.
         let everywhere = stores.disk(over: members, scratch: "\(absolutePath(options.dataDirectory))/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
@@ -57,7 +57,7 @@ enum Controller {
         let news = ServiceNews(.own, servers: doors.all.count + others) { log.warning("\($0)") }
         var services: [any Service] = doors.all.map { door in
             ConsoleServer(
-                store: ToldStore(memory.client), clock: clock, metrics: registry,
+                store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(ObjectReader(memory.client), observer, files, clock, disk, options, archives: everywhere),
                 authorities: authorities, undeleter: executor,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
@@ -137,7 +137,7 @@ enum Controller {
         guard let settings = options.kubernetes else { return nil }
         let home = try await KubernetesHome.open(
             settings, dataDirectory: options.dataDirectory, keyFile: options.keyFile, disk: disk, clock: clock, log: log)
-        OpenStores.readSecret.withLock { $0 = home.readStoreSecret }
+        BackupStoreCache.readSecret.withLock { $0 = home.readStoreSecret }
         return home
     }
 
@@ -172,7 +172,7 @@ enum Controller {
         _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ clock: SystemClock, _ archives: LogArchives,
         _ authorities: ClusterAuthorities
     ) -> (LiveExecutor, LiveObserver) {
-        let stores = OpenStores.shared
+        let stores = BackupStoreCache.shared
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: HTTPMetricsReader())
@@ -242,7 +242,7 @@ enum Controller {
     // MARK: The controller's state
 
     private struct Memory: Sendable {
-        var client: KeptStore
+        var client: CompactingStore
         /// Nobody else can have it open.
         var isAlone: Bool
         var kubernetes: KubernetesState?
@@ -310,14 +310,14 @@ enum Controller {
             let timeout = Duration.seconds(5)
             guard let files = options.storeFiles else {
                 let client = connector.connect(to: options.store, timeout: timeout)
-                let kept = KeptStore(client, prefix: ObjectKey.root, clock: clock, log: log) {
-                    options.store.map { connector.connect(to: [$0], timeout: SecuredStore.maintenanceTimeout) }
+                let kept = CompactingStore(client, prefix: ObjectKey.root, clock: clock, log: log) {
+                    options.store.map { connector.connect(to: [$0], timeout: TLSEtcdStore.maintenanceTimeout) }
                 }
                 return Memory(client: kept, isAlone: false, close: {})
             }
             let identity = try ClientIdentity(files) { log.warning("\($0)") }
-            let client = SecuredStore(endpoints: options.store, timeout: timeout, identity: identity, connector: connector)
-            let kept = KeptStore(client, prefix: ObjectKey.root, clock: clock, log: log) { client.members }
+            let client = TLSEtcdStore(endpoints: options.store, timeout: timeout, identity: identity, connector: connector)
+            let kept = CompactingStore(client, prefix: ObjectKey.root, clock: clock, log: log) { client.members }
             return Memory(client: kept, isAlone: false, close: {})
         }
         var configuration = EmbeddedStoreConfiguration()
@@ -331,7 +331,7 @@ enum Controller {
         do {
             let store = try await EmbeddedStore.open(directory: directory, configuration: configuration)
             let state = home?.store(over: store)
-            let kept = KeptStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
+            let kept = CompactingStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
             return Memory(client: kept, isAlone: true, kubernetes: state) { try? await store.close() }
         } catch {
             throw CommandError(.failed, "the controller's store \(directory): \(error)")

@@ -115,7 +115,7 @@ enum DrillCopy {
             try await client.get(EtcdCluster.self, order.spec.clusterRef)
         }
         // The copy's controller reads the snapshot with what the spec says of its bucket.
-        if ClusterPaths(cluster).backups.isInBucket { _ = try OpenStores.shared.files(of: ClusterPaths(cluster).backups) }
+        if ClusterPaths(cluster).backups.isInBucket { _ = try BackupStoreCache.shared.files(of: ClusterPaths(cluster).backups) }
         let newest = cluster.status.backup.lastSnapshot
         return (cluster, self.source(newest.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) }))
     }
@@ -123,7 +123,7 @@ enum DrillCopy {
     /// In the store that the spec names, as seen from here.
     private static func newestSnapshot(of cluster: EtcdCluster, _ disk: RealDisk) async throws -> Source {
         let name = cluster.metadata.name
-        let stores = OpenStores.shared
+        let stores = BackupStoreCache.shared
         let everywhere = stores.disk(over: disk, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
         let all = SnapshotStores(buckets: stores, disk: everywhere)
         let listing = try await all.open(ClusterPaths(cluster, base: absolutePath(".")).backups).list()

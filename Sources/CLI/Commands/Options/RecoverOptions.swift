@@ -138,9 +138,9 @@ struct RecoveryRun: Sendable, Hashable {
         let runtime: any Runtime = hosts.map { ChosenRuntime(processes: processes, hosts: $0, pods: nil) } ?? processes
         let takeover = Takeover(
             directories: self.directories, stores: self.stores, keyFile: keyFile, replacesAuthorities: self.replacesAuthorities,
-            runtime: runtime, buckets: OpenStores.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
+            runtime: runtime, buckets: BackupStoreCache.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
             clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
-            endpoint: OpenStores.defaultEndpoint)
+            endpoint: BackupStoreCache.defaultEndpoint)
         let result: Result<Value, CommandError>
         do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
         await hosts?.shutdown()

@@ -36,13 +36,13 @@ public struct SnapshotStores: Sendable {
             return FileSnapshotStore(
                 files: files, path: place.path, disk: self.disk, known: self.known, inspect: SnapshotInspector.inspect)
         } catch {
-            return ClosedStore(error: error)
+            return UnavailableSnapshotStore(error: error)
         }
     }
 }
 
-/// A store that could not be opened. Whoever wants anything of it is told why.
-private struct ClosedStore: SnapshotStore {
+/// Stands for a backup store that could not be opened. Every call throws the reason.
+private struct UnavailableSnapshotStore: SnapshotStore {
     let error: BackupError
 
     func list() async throws(BackupError) -> SnapshotListing { throw self.error }

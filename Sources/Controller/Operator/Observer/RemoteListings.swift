@@ -21,7 +21,7 @@ package final class RemoteListings: Sendable {
     struct Listing: Sendable, Hashable {
         var snapshots: SnapshotListing?
         /// Nil where they are as the store has them now.
-        var trouble: StoreTrouble?
+        var trouble: BackupStoreProblem?
     }
 
     /// The last look at a store, which is one cluster's.
@@ -158,7 +158,7 @@ package final class RemoteListings: Sendable {
             }
             let since = seen.troubledSince ?? (seen.isOut ? seen.askedAt?.time : nil) ?? now
             seen.troubledSince = since
-            let trouble = StoreTrouble(
+            let trouble = BackupStoreProblem(
                 error, since: since, listedAt: seen.listedAt, askedAt: seen.error == nil ? seen.askedAt?.time : seen.erredAt)
             return Listing(snapshots: seen.snapshots, trouble: trouble)
         }

@@ -37,8 +37,8 @@ extension AdmittedResource {
     static var served: KubernetesKind { KubernetesKind(Names.group, "v1alpha1", Self.kind, Self.plural) }
 }
 
-/// One change of one key that Kubernetes must know of first.
-struct PushedWrite {
+/// A change to one key that must reach Kubernetes first.
+struct MirroredWrite {
     /// Its place in the transaction.
     var index: Int
     var key: String

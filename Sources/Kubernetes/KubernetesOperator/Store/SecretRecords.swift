@@ -20,7 +20,7 @@ final class SecretRecords: Sendable {
 
     private let client: KubernetesClient
     private let namespace: String
-    private let turns = KeyTurns()
+    private let turns = KeyedLock()
     private let state = Mutex(State())
 
     init(_ client: KubernetesClient, namespace: String) {

@@ -43,7 +43,7 @@ struct Fleet {
         self.store = try await EmbeddedStore.open(directory: "\(self.directory)/store", clock: self.clock)
         let log = Logger(label: "fleet") { _ in SwiftLogNoOpLogHandler() }
         // Through this, as in the program, goes all that the controller reads and writes.
-        let client = KeptStore(self.store, prefix: ObjectKey.root, clock: self.clock, log: log)
+        let client = CompactingStore(self.store, prefix: ObjectKey.root, clock: self.clock, log: log)
         self.objects = ObjectStore(client)
         for spec in specs { _ = try await self.objects.create(spec) }
         let live = LiveExecutor(

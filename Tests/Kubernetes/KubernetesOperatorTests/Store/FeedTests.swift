@@ -175,10 +175,10 @@ import YAML
         try await desk.apply("replicas: 3")
         let other = FakeKubernetes(clock: desk.clock)
         other.install(Manifests.definitions())
-        let pushed = PushedStore(
+        let pushed = KubernetesBackedStore(
             desk.store, to: KubernetesClient(other, clock: desk.clock), namespace: "quorate-system", clock: desk.clock,
             log: desk.log.logger)
-        await #expect(throws: PushedStoreError.self) { try await pushed.load() }
+        await #expect(throws: KubernetesBackedStoreError.self) { try await pushed.load() }
         #expect(try await desk.cluster() != nil)
     }
 

@@ -22,12 +22,12 @@ final class KubernetesDesk {
     static let restore = KubernetesKind("quorate.dev", "v1alpha1", "EtcdRestore", "etcdrestores")
 
     /// Pauses end at once, except that of ``PushedStore/follow()``: tests decide when it tries again.
-    let clock = TestClock { $0 != PushedStore.pause }
+    let clock = TestClock { $0 != KubernetesBackedStore.pause }
     let log = LogLines()
     let server: FakeKubernetes
     private(set) var store: EmbeddedStore
     private(set) var client: FaultyStore
-    private(set) var pushed: PushedStore
+    private(set) var pushed: KubernetesBackedStore
 
     var objects: ObjectStore { ObjectStore(self.pushed) }
 
@@ -45,8 +45,8 @@ final class KubernetesDesk {
 
     private static func push(
         _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines
-    ) -> PushedStore {
-        PushedStore(
+    ) -> KubernetesBackedStore {
+        KubernetesBackedStore(
             store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", policy: policy, clock: clock,
             log: log.logger)
     }

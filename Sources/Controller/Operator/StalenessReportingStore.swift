@@ -3,12 +3,12 @@ public import EtcdAPI
 public import EtcdWire
 internal import Resources
 
-/// The controller's store as people see it. While it takes no changes, what it holds about clusters may be old; every cluster
-/// that is read says so then, since no status can be stored that would.
-public struct ToldStore: ForwardingStore {
-    private let store: KeptStore
+/// The state store as the API serves it. While the store rejects writes, each cluster that is read gets a condition which says
+/// that its status may be stale.
+public struct StalenessReportingStore: ForwardingStore {
+    private let store: CompactingStore
 
-    public init(_ store: KeptStore) { self.store = store }
+    public init(_ store: CompactingStore) { self.store = store }
 
     /// The condition's type.
     static let condition = "StatusStored"

@@ -1,7 +1,7 @@
 internal import Synchronization
 
-/// Lets one task at a time work on what is under a key, in the order in which they came.
-final class KeyTurns: Sendable {
+/// A first-in, first-out lock for each key.
+final class KeyedLock: Sendable {
     /// Who waits for each key that somebody has.
     private let waiting = Mutex<[String: [CheckedContinuation<Void, Never>]]>([:])
 

@@ -21,11 +21,12 @@ public struct StoreProblem: Error, Hashable, CustomStringConvertible {
     public var description: String { self.message }
 }
 
-/// The store of the controller's own state, kept from filling up. All that the controller reads and writes goes through it.
+/// The controller's state store, with compaction and defragmentation so that it does not fill up. All reads and writes pass
+/// through it.
 ///
 /// While the controller leads, ``tend()`` drops history that nobody needs any more. Where the store is out of space, it wins
 /// some. Both are done only while the store holds nothing but the controller's own keys: the history of others is theirs.
-public final class KeptStore: Sendable {
+public final class CompactingStore: Sendable {
     public struct Settings: Sendable {
         /// For how long history is kept. Who watches from before then lists again.
         public var age: Duration = .seconds(300)
@@ -130,7 +131,7 @@ public final class KeptStore: Sendable {
     }
 }
 
-extension KeptStore: ForwardingStore {
+extension CompactingStore: ForwardingStore {
     /// What a row costs beside its key and value, about.
     private static let rowBytes = 64
 

@@ -2,17 +2,17 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// Whether a store obeys the conditions of writes. Some ignore them and overwrite; then two controllers could spoil each
-/// other's backups, and neither would know.
-final class StoreConditions: Sendable {
+/// Checks that an S3 service honours conditional writes. Some ignore the condition, and two controllers could then overwrite
+/// each other's backups unnoticed.
+final class ConditionalWriteProbe: Sendable {
     /// The names of the files that it is tried with begin so.
     static let prefix = ".quorate-check-"
 
-    private let client: StoreClient
+    private let client: S3Client
     /// What is known to be obeyed. What is not is tried again each time: the store may have been renewed.
     private let obeyed = Mutex<Set<String>>([])
 
-    init(_ client: StoreClient) { self.client = client }
+    init(_ client: S3Client) { self.client = client }
 
     static func headers(_ condition: PutCondition) -> [(name: String, value: String)] {
         switch condition {
@@ -50,19 +50,19 @@ final class StoreConditions: Sendable {
 
     /// - Returns: The code of the answer.
     private func write(_ key: String, _ text: String, _ condition: PutCondition) throws(BackupError) -> String {
-        var request = StoreRequest(method: "PUT", key: key, body: Array(text.utf8), right: "s3:PutObject")
+        var request = S3Request(method: "PUT", key: key, body: Array(text.utf8), right: "s3:PutObject")
         request.headers = Self.headers(condition)
         return try self.client.call(request, accepting: ["PreconditionFailed", "NoSuchKey"]).code
     }
 
     /// What stays is swept a day later.
     private func remove(_ key: String) {
-        _ = try? self.client.call(StoreRequest(method: "DELETE", key: key, right: "s3:DeleteObject", tries: 2))
+        _ = try? self.client.call(S3Request(method: "DELETE", key: key, right: "s3:DeleteObject", tries: 2))
     }
 
     /// Removes what was left where a program ended in between.
     func sweep(before time: Timestamp) throws(BackupError) {
-        var request = StoreRequest(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
+        var request = S3Request(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
         let query = [("list-type", "2"), ("prefix", self.client.place.key(Self.prefix))]
         request.query = query
         var token: String?

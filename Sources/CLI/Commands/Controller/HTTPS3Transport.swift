@@ -9,8 +9,8 @@ internal import NIOPosix
 internal import NIOSSL
 internal import S3
 
-/// Reaches stores over the network.
-struct HTTPStoreConnection: StoreConnection {
+/// The production ``S3Transport``.
+struct HTTPS3Transport: S3Transport {
     /// One for the program, never shut down: what belongs to one store travels with each request.
     private static let http = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
         $0.httpVersion = .http1Only
@@ -18,7 +18,7 @@ struct HTTPStoreConnection: StoreConnection {
         $0.connectionPool.idleTimeout = .seconds(5)
     }
 
-    func send(_ call: StoreCall) throws(StoreSilence) -> StoreReply {
+    func send(_ call: S3HTTPRequest) throws(S3TransportError) -> S3HTTPResponse {
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
@@ -33,11 +33,11 @@ struct HTTPStoreConnection: StoreConnection {
             let deadline = NIODeadline.now() + TimeAmount(call.limit)
             let response = try Self.http.execute(request: request, delegate: reader, deadline: deadline).wait()
             let headers = response.headers.map { ($0.name.lowercased(), $0.value) }
-            return StoreReply(
+            return S3HTTPResponse(
                 status: Int(response.status.code), headers: Dictionary(headers) { first, _ in first },
                 body: response.body.map { Array($0.readableBytesView) } ?? [])
         } catch {
-            throw StoreSilence(Self.reason(error, call.limit))
+            throw S3TransportError(Self.reason(error, call.limit))
         }
     }
 
@@ -73,6 +73,6 @@ struct HTTPStoreConnection: StoreConnection {
 extension S3Files {
     /// The files of a bucket, over the network.
     convenience init(_ place: S3Location, environment: [String: String]) throws(BackupError) {
-        try self.init(place, environment: environment, over: HTTPStoreConnection())
+        try self.init(place, environment: environment, over: HTTPS3Transport())
     }
 }

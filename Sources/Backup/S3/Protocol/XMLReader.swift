@@ -1,20 +1,19 @@
-/// An element of a store's answer.
-struct AnswerElement: Sendable, Hashable {
+/// An element of an S3 response.
+struct XMLElement: Sendable, Hashable {
     /// Without a prefix.
     var name: String
     /// All of its own text.
     var text = ""
-    var children: [AnswerElement] = []
+    var children: [XMLElement] = []
 
     /// The text of the first child of a name.
     subscript(_ name: String) -> String? { self.children.first { $0.name == name }?.text }
 
-    func all(_ name: String) -> [AnswerElement] { self.children.filter { $0.name == name } }
+    func all(_ name: String) -> [XMLElement] { self.children.filter { $0.name == name } }
 }
 
-/// Reads the XML that stores answer with: elements and text. Attributes are skipped; what else XML can do, such as to define
-/// entities, is refused.
-struct AnswerXML {
+/// Parses the XML of S3 responses: elements and text. It skips attributes, and refuses entity definitions and everything else.
+struct XMLReader {
     private static let deepest = 16
     private static let mostElements = 100_000
 
@@ -22,8 +21,8 @@ struct AnswerXML {
     private var count = 0
 
     /// The root of a whole document, or nil where it is none.
-    static func read(_ bytes: [UInt8]) -> AnswerElement? {
-        var reader = AnswerXML(rest: bytes[...])
+    static func read(_ bytes: [UInt8]) -> XMLElement? {
+        var reader = XMLReader(rest: bytes[...])
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { reader.rest = reader.rest.dropFirst(3) }
         guard reader.skipMisc(), reader.skip("<"), let root = reader.element(depth: 1), reader.skipMisc(), reader.rest.isEmpty
         else { return nil }
@@ -31,10 +30,10 @@ struct AnswerXML {
     }
 
     /// What follows a `<` that begins an element.
-    private mutating func element(depth: Int) -> AnswerElement? {
+    private mutating func element(depth: Int) -> XMLElement? {
         self.count += 1
         guard depth <= Self.deepest, self.count <= Self.mostElements, let tag = self.name() else { return nil }
-        var element = AnswerElement(name: tag.split(separator: ":").last.map(String.init) ?? tag)
+        var element = XMLElement(name: tag.split(separator: ":").last.map(String.init) ?? tag)
         guard let isEmpty = self.restOfTag() else { return nil }
         if isEmpty { return element }
         var text: [UInt8] = []

@@ -5,11 +5,11 @@ internal import KubernetesClient
 internal import Resources
 internal import Synchronization
 
-extension PushedStore: ForwardingStore {
+extension KubernetesBackedStore: ForwardingStore {
     package func upstream() -> any StoreClient { self.store }
 
     package func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse {
-        let writes = request.success.enumerated().compactMap { PushedWrite($0.element, at: $0.offset) }
+        let writes = request.success.enumerated().compactMap { MirroredWrite($0.element, at: $0.offset) }
         guard writes.isEmpty else {
             return try await self.turns.hold(writes.map(\.key)) { () async throws(EtcdError) in
                 try await self.push(request, writes)

@@ -4,7 +4,7 @@ internal import Logging
 internal import Platform
 internal import Synchronization
 
-extension KeptStore {
+extension CompactingStore {
     /// Drops old history until the task is cancelled: for the controller that leads.
     public func tend() async {
         while !Task.isCancelled {

@@ -6,8 +6,8 @@ internal import Platform
 internal import Resources
 internal import YAML
 
-/// What a change of an object in the store means in Kubernetes. Pure functions.
-struct ObjectPush {
+/// Converts a change in the state store to the Kubernetes requests that carry it out. Pure functions.
+struct ObjectPatch {
     /// Merge patches; nil for nothing.
     var status: Node?
     var main: Node?
@@ -41,7 +41,7 @@ struct ObjectPush {
         accepted.metadata.annotations[SpecRefusal.annotation] = nil
         let patched = document.merged(with: .mapping(main))
         if before.metadata != after.metadata || before.spec != after.spec,
-            let missing = FedObject(accepted).missing(in: patched)
+            let missing = MirroredObject(accepted).missing(in: patched)
         {
             main = Node.mapping(main).merged(keepingNulls: missing).mapping ?? main
         }
@@ -55,7 +55,7 @@ struct ObjectPush {
         ]
         metadata["labels"] = self.changes([:], object.metadata.labels)
         metadata["annotations"] = self.changes([:], object.metadata.annotations)
-        let own = FedObject.mustWait(object) ? [membersFinalizer] : []
+        let own = MirroredObject.mustWait(object) ? [membersFinalizer] : []
         let finalizers = own + object.metadata.foreignFinalizers
         if !finalizers.isEmpty { metadata["finalizers"] = .sequence(finalizers.map { .string($0) }) }
         return .mapping(["metadata": .mapping(metadata), "spec": object.document["spec"] ?? .mapping([:])])

@@ -2,20 +2,20 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// Sends requests to one bucket: signs each anew, puts right what can be, and tries again. Every call blocks its thread.
-final class StoreClient: Sendable {
+/// Sends signed requests to one bucket, corrects the region and the clock skew, and retries. Every call blocks its thread.
+final class S3Client: Sendable {
     let place: S3Location
-    let limits: StoreLimits
+    let limits: S3Limits
     private let environment: [String: String]
-    private let connection: any StoreConnection
-    private let identity: StoreIdentity
+    private let connection: any S3Transport
+    private let identity: S3Identity
     private let clock: any WallClock
     private let pause: @Sendable (Duration) -> Void
     private let state: Mutex<State>
 
     /// What was learnt.
     private struct State: Sendable {
-        var address: StoreAddress
+        var address: S3Address
         var region: String
         /// How much later it is at the store.
         var offset: Duration = .zero
@@ -24,8 +24,8 @@ final class StoreClient: Sendable {
     }
 
     init(
-        _ place: S3Location, environment: [String: String], over connection: any StoreConnection, disk: any Disk,
-        clock: any WallClock, limits: StoreLimits, readSecret: S3Files.ReadSecret? = nil,
+        _ place: S3Location, environment: [String: String], over connection: any S3Transport, disk: any Disk,
+        clock: any WallClock, limits: S3Limits, readSecret: S3Files.ReadSecret? = nil,
         pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
         let named = [place.region, environment["AWS_REGION"] ?? "", environment["AWS_DEFAULT_REGION"] ?? ""].first {
@@ -35,12 +35,12 @@ final class StoreClient: Sendable {
         guard isRegion(region) else {
             throw BackupError(.refused, "\(place.uri): the region is not a name such as eu-central-1: \(region.prefix(40))")
         }
-        let address = try StoreAddress(of: place, region: region, environment: environment)
+        let address = try S3Address(of: place, region: region, environment: environment)
         self.place = place
         self.clock = clock
         self.limits = limits
         self.pause = pause
-        self.identity = StoreIdentity(place, environment: environment, disk: disk, readSecret: readSecret)
+        self.identity = S3Identity(place, environment: environment, disk: disk, readSecret: readSecret)
         self.environment = environment
         self.connection = connection
         var random = SystemRandomNumberGenerator()
@@ -55,9 +55,9 @@ final class StoreClient: Sendable {
     ///   - codes: What is an answer here, and no error, such as `NoSuchKey`.
     ///   - find: Called before a write is tried again whose answer may have got lost: what it wrote, if that is there.
     func call(
-        _ request: StoreRequest, accepting codes: Set<String> = [],
-        orFind find: (_ tries: Int) throws(BackupError) -> StoreAnswer? = { _ throws(BackupError) in nil }
-    ) throws(BackupError) -> StoreAnswer {
+        _ request: S3Request, accepting codes: Set<String> = [],
+        orFind find: (_ tries: Int) throws(BackupError) -> S3Response? = { _ throws(BackupError) in nil }
+    ) throws(BackupError) -> S3Response {
         let hashes = request.hashes ?? BodyHashes(request.body ?? [])
         var attempts = Attempts(most: request.tries)
         while true {
@@ -70,7 +70,7 @@ final class StoreClient: Sendable {
                 // The first try may have been the one that another now stands in the way of.
                 if attempts.isDoubtful, let found = try find(request.tries) { return found }
                 if codes.contains(response.code) { return response }
-                switch Reaction(to: response) {
+                switch RetryDecision(to: response) {
                 case .correct(let correction):
                     guard attempts.mayCorrect(correction), try self.correct(correction, response) else {
                         throw self.error(request, response, .denied)
@@ -90,7 +90,7 @@ final class StoreClient: Sendable {
     }
 
     /// False where there is nothing new to try.
-    private func correct(_ correction: Reaction.Correction, _ response: StoreAnswer) throws(BackupError) -> Bool {
+    private func correct(_ correction: RetryDecision.Correction, _ response: S3Response) throws(BackupError) -> Bool {
         switch correction {
         case .credentials:
             self.identity.forget()
@@ -105,14 +105,14 @@ final class StoreClient: Sendable {
             let known = self.state.withLock { ($0.region, $0.address) }
             guard known.0 != region else { return false }
             let address =
-                known.1.isDerived ? try StoreAddress(of: self.place, region: region, environment: self.environment) : known.1
+                known.1.isDerived ? try S3Address(of: self.place, region: region, environment: self.environment) : known.1
             self.state.withLock { ($0.region, $0.address) = (region, address) }
             return true
         }
     }
 
     /// Signs and sends it once.
-    private func send(_ request: StoreRequest, _ hashes: BodyHashes) throws(BackupError) -> Result<StoreAnswer, StoreSilence> {
+    private func send(_ request: S3Request, _ hashes: BodyHashes) throws(BackupError) -> Result<S3Response, S3TransportError> {
         let credentials = try self.identity.credentials()
         let authorities = try self.identity.authorities()
         let (address, region, offset, pace) = self.state.withLock { ($0.address, $0.region, $0.offset, $0.pace) }
@@ -126,7 +126,7 @@ final class StoreClient: Sendable {
         let signature = Signer(credentials: credentials, region: region).authorization(signed, time: time)
         headers.append(("authorization", signature))
 
-        let call = StoreCall(
+        let call = S3HTTPRequest(
             method: request.method, url: "\(address.scheme)://\(address.host)\(path)" + (query.isEmpty ? "" : "?\(query)"),
             headers: headers, body: request.body, authorities: authorities,
             // An error has a few hundred bytes, whatever was asked for.
@@ -137,7 +137,7 @@ final class StoreClient: Sendable {
             let reply = try self.connection.send(call)
             let taken = self.clock.uptime() - begun
             self.state.withLock { $0.pace.learn(from: pace, bytes: request.carries, taken: taken) }
-            return .success(StoreAnswer(status: reply.status, headers: reply.headers, body: reply.body, root: request.root))
+            return .success(S3Response(status: reply.status, headers: reply.headers, body: reply.body, root: request.root))
         } catch {
             // A connection that was refused or cut says nothing of how fast it is.
             if self.clock.uptime() - begun >= call.limit {
@@ -148,15 +148,15 @@ final class StoreClient: Sendable {
     }
 }
 
-extension StoreClient {
-    func error(_ request: StoreRequest, _ silence: StoreSilence) -> BackupError {
+extension S3Client {
+    func error(_ request: S3Request, _ silence: S3TransportError) -> BackupError {
         let host = self.state.withLock { $0.address.host }
         let reason = "\(host) does not answer: \(silence.reason)"
         return BackupError(.unavailable, "\(self.uri(request.key)): \(request.action): \(reason)")
     }
 
     /// Names the action, the file, and what to do.
-    func error(_ request: StoreRequest, _ response: StoreAnswer, _ code: BackupError.Code) -> BackupError {
+    func error(_ request: S3Request, _ response: S3Response, _ code: BackupError.Code) -> BackupError {
         let answered = response.code == "Status\(response.status)" ? "\(response.status)" : "\(response.status) \(response.code)"
         let remedy = self.remedy(request, response)
         return BackupError(
@@ -168,7 +168,7 @@ extension StoreClient {
         key.isEmpty ? "s3://\(self.place.bucket)" : "s3://\(self.place.bucket)/\(key)"
     }
 
-    private func remedy(_ request: StoreRequest, _ response: StoreAnswer) -> String {
+    private func remedy(_ request: S3Request, _ response: S3Response) -> String {
         let (bucket, key) = (self.place.bucket, self.identity.name)
         let host = self.state.withLock { $0.address.host }
         let words = response.message.isEmpty ? "" : " (\(response.message))"
@@ -197,7 +197,7 @@ extension StoreClient {
             return "the store is full; give it room, or keep fewer backups"
         case "InvalidObjectState":
             return "a rule of the bucket has frozen this file; thaw it, and exempt backups from that rule"
-        case StoreAnswer.broken: return "the server at \(host) is not an S3 store, or broke off"
+        case S3Response.broken: return "the server at \(host) is not an S3 store, or broke off"
         default: return response.message.isEmpty ? "the store at \(host) gives no reason" : response.message
         }
     }

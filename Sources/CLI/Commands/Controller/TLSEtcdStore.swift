@@ -2,9 +2,8 @@ internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
 
-/// An etcd cluster that holds the controller's state, over TLS. Each call goes out with the certificates that the files hold by
-/// then; the connector keeps the connections.
-struct SecuredStore: ForwardingStore {
+/// A state store in an external etcd cluster, over TLS. Each call uses the certificates that are in the files at that time.
+struct TLSEtcdStore: ForwardingStore {
     let endpoints: [String]
     let timeout: Duration
     let identity: ClientIdentity

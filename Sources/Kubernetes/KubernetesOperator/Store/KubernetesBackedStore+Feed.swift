@@ -10,12 +10,12 @@ internal import Synchronization
 internal import YAML
 
 /// Why the store cannot be used with this Kubernetes.
-package struct PushedStoreError: Error, Hashable, CustomStringConvertible {
+package struct KubernetesBackedStoreError: Error, Hashable, CustomStringConvertible {
     package var message: String
     package var description: String { self.message }
 }
 
-extension PushedStore {
+extension KubernetesBackedStore {
     /// How often it is looked whether something is left to send or to read again. Nothing is asked where nothing is.
     static let pause: Duration = .seconds(1)
     private static let longestPause: Duration = .seconds(300)
@@ -83,7 +83,7 @@ extension PushedStore {
     private func checkOwner(_ owner: [UInt8]?) async throws -> [UInt8] {
         if let owner, try await self.row(KubernetesObjects.owner) == owner { return owner }
         guard try await !self.rows(ObjectKey.root).contains(where: { $0.lease == 0 }) else {
-            throw PushedStoreError(
+            throw KubernetesBackedStoreError(
                 message: "the controller's store has clusters that this Kubernetes knows nothing of: "
                     + "give --data-dir an empty directory, or run without --kubernetes")
         }
@@ -115,7 +115,7 @@ extension PushedStore {
                 let remedy =
                     scope == nil
                     ? "kubectl apply -f manifests/install.yaml" : "see the first lines of manifests/namespaced.yaml"
-                throw PushedStoreError(message: "Kubernetes has no \(type.plural) yet (\(error)): \(remedy)")
+                throw KubernetesBackedStoreError(message: "Kubernetes has no \(type.plural) yet (\(error)): \(remedy)")
             default: throw error
             }
         }

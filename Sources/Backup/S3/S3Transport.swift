@@ -1,13 +1,13 @@
-/// Carries requests of HTTP to stores. What runs wires one in.
+/// Sends HTTP requests to an S3 service. The executable supplies the implementation.
 ///
 /// It follows no redirection, for a signature holds for one host and one path, and sends headers as they are.
-public protocol StoreConnection: Sendable {
+public protocol S3Transport: Sendable {
     /// Waits for the whole answer; blocks for as long as that takes.
-    func send(_ call: StoreCall) throws(StoreSilence) -> StoreReply
+    func send(_ call: S3HTTPRequest) throws(S3TransportError) -> S3HTTPResponse
 }
 
-/// One request of HTTP.
-public struct StoreCall: Sendable {
+/// A signed HTTP request.
+public struct S3HTTPRequest: Sendable {
     public var method: String
     /// Encoded already.
     public var url: String
@@ -36,8 +36,8 @@ public struct StoreCall: Sendable {
     }
 }
 
-/// What an object store answered to a request.
-public struct StoreReply: Sendable {
+/// An HTTP response of an S3 service.
+public struct S3HTTPResponse: Sendable {
     public var status: Int
     /// Names in small letters.
     public var headers: [String: String]
@@ -50,8 +50,8 @@ public struct StoreReply: Sendable {
     }
 }
 
-/// There was no whole answer. The request may have been carried out.
-public struct StoreSilence: Error, Hashable {
+/// No complete response arrived. The request may have been carried out.
+public struct S3TransportError: Error, Hashable {
     /// `it closed the connection`
     public var reason: String
 

@@ -1,13 +1,13 @@
 internal import Platform
 
-/// What a store answered to one request.
-struct StoreAnswer: Sendable {
+/// An S3 response, with its error code if it has one.
+struct S3Response: Sendable {
     var status: Int
     /// Names in small letters.
     var headers: [String: String]
     var body: [UInt8]
     /// The body as XML, where it is an error or was expected to be some.
-    var document: AnswerElement?
+    var document: XMLElement?
     /// S3's word for what went wrong, such as `NoSuchKey`; empty where nothing did. What has no body is known by its status.
     var code: String
 
@@ -17,7 +17,7 @@ struct StoreAnswer: Sendable {
         self.headers = headers
         self.body = body
         let isGood = (200..<300).contains(status)
-        self.document = isGood && root == nil ? nil : AnswerXML.read(body)
+        self.document = isGood && root == nil ? nil : XMLReader.read(body)
         // Some calls answer 200 at once, and tell of an error later.
         if let document = self.document, document.name == "Error" {
             self.code = document["Code"].map { Self.line($0, 60) } ?? ""

@@ -10,15 +10,15 @@ internal import Resources
 internal import Synchronization
 internal import YAML
 
-/// The controller's store where Kubernetes keeps its state. Whatever is written goes to Kubernetes first, and only then to the
-/// store: so an intent is there before it is carried out, also when the pod is lost with its store.
+/// The state store of an operator on Kubernetes. Each write goes to Kubernetes first and to the embedded store second, so an
+/// intent survives the loss of the pod.
 ///
 /// Clusters, snapshots, restores and drills are objects of their own there, events are events, and all other records lie in
 /// Secrets. Where an object was changed in Kubernetes meanwhile, the store gets that first, and the write fails as one that
 /// came too late. So whoever writes reads again and decides anew.
 ///
 /// One controller at a time may use it: call ``load()`` when the lease is won, then run ``follow()`` while it is held.
-package final class PushedStore: Sendable {
+package final class KubernetesBackedStore: Sendable {
     /// An object as Kubernetes is known to have it.
     struct Known {
         var document: Node
@@ -65,7 +65,7 @@ package final class PushedStore: Sendable {
     let events: KubernetesEvents
     let clock: any WallClock
     let log: Logger
-    let turns = KeyTurns()
+    let turns = KeyedLock()
     let state = Mutex(State())
 
     /// - Parameters:
@@ -99,7 +99,7 @@ package final class PushedStore: Sendable {
     // MARK: Transactions
 
     /// Changes Kubernetes, then the store. The keys of the writes must be held.
-    func push(_ request: TxnRequest, _ writes: [PushedWrite]) async throws(EtcdError) -> TxnResponse {
+    func push(_ request: TxnRequest, _ writes: [MirroredWrite]) async throws(EtcdError) -> TxnResponse {
         let objects = writes.filter { $0.object != nil }
         for _ in 0..<Self.attempts {
             for write in objects { try await self.catchUp(write.key) }
@@ -108,7 +108,7 @@ package final class PushedStore: Sendable {
             let response = try await self.store.txn(question)
             guard response.succeeded else { return response }
             var changed = request
-            var pushed: [PushedWrite] = []
+            var pushed: [MirroredWrite] = []
             var isOutdated = false
             // What was said in a file counts only once there is the object that came of it.
             for write in objects + writes.filter({ $0.object == nil }) {
@@ -136,7 +136,7 @@ package final class PushedStore: Sendable {
     }
 
     /// Writes to the store what Kubernetes has by now.
-    private func finish(_ request: TxnRequest, _ objects: [PushedWrite]) async throws(EtcdError) -> TxnResponse {
+    private func finish(_ request: TxnRequest, _ objects: [MirroredWrite]) async throws(EtcdError) -> TxnResponse {
         do {
             let response = try await self.store.txn(request)
             if !response.succeeded { self.noteBehind(objects) }
@@ -148,7 +148,7 @@ package final class PushedStore: Sendable {
         }
     }
 
-    private func noteBehind(_ writes: [PushedWrite]) {
+    private func noteBehind(_ writes: [MirroredWrite]) {
         self.state.withLock { state in
             for write in writes where write.object != nil { state.behind.insert(write.key) }
         }
@@ -159,7 +159,7 @@ package final class PushedStore: Sendable {
         self.state.withLock { state in if state.ghosts.remove(key) != nil { state.behind.insert(key) } }
     }
 
-    private func push(_ write: PushedWrite) async throws(EtcdError) -> Pushed {
+    private func push(_ write: MirroredWrite) async throws(EtcdError) -> Pushed {
         guard let (type, path) = write.object, !self.state.withLock({ $0.ghosts.contains(write.key) }) else {
             try await self.keep(write.key, write.value)
             return .done(write.value)
@@ -200,7 +200,7 @@ package final class PushedStore: Sendable {
     // MARK: Objects
 
     private func push<Object: AdmittedResource>(
-        _ type: Object.Type, _ path: ObjectPath, _ write: PushedWrite
+        _ type: Object.Type, _ path: ObjectPath, _ write: MirroredWrite
     ) async throws(KubernetesError) -> Pushed {
         let before = (try? await self.row(write.key)).flatMap { $0 }.flatMap { try? Object(json: $0) }
         guard let value = write.value else {
@@ -216,7 +216,7 @@ package final class PushedStore: Sendable {
             throw KubernetesError(.conflict, "the objects in Kubernetes are not known")
         }
         let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.metricsInterval } ?? false
-        let push = ObjectPush(from: before, to: after, in: known.document, isFresh: isFresh)
+        let push = ObjectPatch(from: before, to: after, in: known.document, isFresh: isFresh)
         if before.spec != after.spec { after.metadata.annotations[SpecRefusal.annotation] = nil }
         var document = known.document
         // The status has the intent, so it goes first.
@@ -235,10 +235,10 @@ package final class PushedStore: Sendable {
     }
 
     private func create<Object: AdmittedResource>(
-        _ object: Object, _ write: PushedWrite
+        _ object: Object, _ write: MirroredWrite
     ) async throws(KubernetesError) -> Pushed {
         let (kind, metadata) = (Object.served, object.metadata)
-        let wanted = ObjectPush.creation(object)
+        let wanted = ObjectPatch.creation(object)
         var document: Node
         do throws(KubernetesError) {
             document = try await self.client.create(kind, wanted)
@@ -259,7 +259,7 @@ package final class PushedStore: Sendable {
         self.note(document, write.key)
         var made = object
         made.metadata.uid = document.uid
-        if let patch = FedObject(made).missing(in: document) {
+        if let patch = MirroredObject(made).missing(in: document) {
             let patch = patch.forVersion(of: document)
             document = try await self.client.merge(kind, metadata.namespace, metadata.name, patch)
             self.note(document, write.key)

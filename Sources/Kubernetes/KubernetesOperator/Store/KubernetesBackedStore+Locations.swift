@@ -10,7 +10,7 @@ internal import YAML
 
 /// Applies the ``LocationPolicy`` to what arrives from Kubernetes. What arrives through the operator's own API is an
 /// administrator's, and is not checked.
-extension PushedStore {
+extension KubernetesBackedStore {
     /// Each record has a namespace, a space and a location.
     private static let ownersPrefix = ObjectKey.prefix(plural: "locations")
 

@@ -5,9 +5,9 @@ internal import S3
 internal import Synchronization
 internal import WALArchive
 
-/// The backup stores that this program has open: one client for each.
-final class OpenStores: BackupStores {
-    static let shared = OpenStores()
+/// Opens backup stores, and keeps one client for each.
+final class BackupStoreCache: BackupStores {
+    static let shared = BackupStoreCache()
 
     private struct State {
         var files: [BackupLocation: any BackupFiles] = [:]
@@ -20,7 +20,7 @@ final class OpenStores: BackupStores {
     private let open: Open
     private let state = Mutex(State())
 
-    init(open: @escaping Open = OpenStores.open) {
+    init(open: @escaping Open = BackupStoreCache.open) {
         self.open = open
     }
 
@@ -74,8 +74,8 @@ final class OpenStores: BackupStores {
         case .directory(let path): DirectoryFiles(path: path, disk: RealDisk())
         case .s3(let bucket):
             try S3Files(
-                bucket, environment: OpenStores.environment, over: HTTPStoreConnection(),
-                readSecret: OpenStores.readSecret.withLock(\.self))
+                bucket, environment: BackupStoreCache.environment, over: HTTPS3Transport(),
+                readSecret: BackupStoreCache.readSecret.withLock(\.self))
         }
     }
 
@@ -99,7 +99,7 @@ final class OpenStores: BackupStores {
 
 /// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.
 private struct OneBucket: BackupStores {
-    let stores: OpenStores
+    let stores: BackupStoreCache
     let place: S3Location
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }

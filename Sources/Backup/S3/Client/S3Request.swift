@@ -1,5 +1,5 @@
-/// One call of S3, before it is signed.
-struct StoreRequest: Sendable {
+/// An S3 request before it is signed.
+struct S3Request: Sendable {
     var method: String
     /// The object's name in the bucket; empty for the bucket itself.
     var key: String
@@ -39,8 +39,8 @@ struct StoreRequest: Sendable {
     }
 }
 
-/// Sizes and times of a client. Tests have smaller ones.
-struct StoreLimits: Sendable {
+/// Part sizes and timeouts of the client. Tests use smaller ones.
+struct S3Limits: Sendable {
     /// How long an answer may take, besides the time in which bytes travel.
     var short: Duration = .seconds(10)
     /// The same of one for which the store has much to do.

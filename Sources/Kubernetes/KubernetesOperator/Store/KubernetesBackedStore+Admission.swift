@@ -11,7 +11,7 @@ internal import Synchronization
 internal import YAML
 
 /// How an object of Kubernetes comes into the store. The object's key must be held.
-extension PushedStore {
+extension KubernetesBackedStore {
     /// Makes the store have an object as Kubernetes has it.
     /// - Parameter isTold: Whether the watch has just said so.
     func take<Object: AdmittedResource>(
@@ -68,17 +68,17 @@ extension PushedStore {
 
     private func admit<Object: AdmittedResource>(
         _ document: Node, _ existing: Object?, _ key: String
-    ) async throws(EtcdError) -> FedObject<Object> {
+    ) async throws(EtcdError) -> MirroredObject<Object> {
         // Figures may wait in the store. But one that failed after Kubernetes had changed has to learn what that has.
         let keepsStatus = self.state.withLock { state in
             state.known[key].map { $0.document["status"] == document["status"] && !state.behind.contains(key) } ?? false
         }
-        var fed = FedObject(document, existing: existing, keepsStatus: keepsStatus)
+        var fed = MirroredObject(document, existing: existing, keepsStatus: keepsStatus)
         if let object = fed.object, fed.refusal == nil {
             var errors = try await self.refusedLocations(of: object, was: existing, in: document)
             if errors.isEmpty { errors = try await self.collisions(of: object, was: existing, in: document) }
             guard !errors.isEmpty else { return fed }
-            fed = FedObject(document, existing: existing, keepsStatus: keepsStatus, errors: SpecErrors(errors: errors))
+            fed = MirroredObject(document, existing: existing, keepsStatus: keepsStatus, errors: SpecErrors(errors: errors))
         }
         // The spec that was accepted before comes from an annotation, which the object's owner can write.
         if let former = fed.object, try await !self.refusedLocations(of: former, was: existing, in: document).isEmpty {

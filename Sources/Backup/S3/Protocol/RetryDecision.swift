@@ -1,7 +1,7 @@
 internal import Backups
 
-/// What is to be done after an answer that is not what was wished for.
-enum Reaction: Sendable, Hashable {
+/// What to do after a failed request.
+enum RetryDecision: Sendable, Hashable {
     /// Wait, and send it again.
     /// - isDoubtful: Whether it may have been carried out all the same.
     case again(isDoubtful: Bool)
@@ -16,7 +16,7 @@ enum Reaction: Sendable, Hashable {
         case region
     }
 
-    init(to response: StoreAnswer) {
+    init(to response: S3Response) {
         switch response.code {
         case "SignatureDoesNotMatch", "InvalidAccessKeyId", "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
             self = .correct(.credentials)
@@ -37,7 +37,7 @@ enum Reaction: Sendable, Hashable {
         case "NotImplemented": self = .report(.refused)
         // One file is in cold storage. That says nothing of the credentials, or of the other files.
         case "InvalidObjectState": self = .report(.refused)
-        case StoreAnswer.broken, "InternalError", "SlowDown", "ServiceUnavailable": self = .again(isDoubtful: true)
+        case S3Response.broken, "InternalError", "SlowDown", "ServiceUnavailable": self = .again(isDoubtful: true)
         default:
             switch response.status {
             case 507: self = .report(.full)
@@ -57,7 +57,7 @@ struct Attempts: Sendable {
     private(set) var sent = 1
     /// Whether one of them may have been carried out, though nobody said so.
     private(set) var isDoubtful = false
-    private var corrected: Set<Reaction.Correction> = []
+    private var corrected: Set<RetryDecision.Correction> = []
 
     /// Seconds.
     private static let longest = 20
@@ -65,7 +65,7 @@ struct Attempts: Sendable {
     init(most: Int) { self.most = most }
 
     /// Whether to correct this, and send the request again.
-    mutating func mayCorrect(_ correction: Reaction.Correction) -> Bool { self.corrected.insert(correction).inserted }
+    mutating func mayCorrect(_ correction: RetryDecision.Correction) -> Bool { self.corrected.insert(correction).inserted }
 
     /// How long to wait before the request is sent again; nil when it was sent often enough.
     /// - Parameter asked: What the store asks for with `Retry-After`, in seconds.

@@ -6,11 +6,11 @@ internal import Platform
 internal import Resources
 internal import YAML
 
-/// What an object of Kubernetes is in the controller's store. Pure functions.
+/// Converts a Kubernetes object to its form in the state store. Pure functions.
 ///
 /// Kubernetes lets in whatever a schema cannot forbid. A spec that breaks a rule is not followed: the one that was accepted
 /// last stays. An annotation of the object has it, since the store is gone with its pod.
-struct FedObject<Object: AdmittedResource> {
+struct MirroredObject<Object: AdmittedResource> {
     /// To be stored; nil where no spec of it was ever accepted.
     private(set) var object: Object?
     /// Why the spec that stands in Kubernetes is not followed.
@@ -124,7 +124,7 @@ struct FedObject<Object: AdmittedResource> {
 
 // MARK: What Kubernetes has to know
 
-extension FedObject {
+extension MirroredObject {
     /// - Parameter object: As the store is to have it.
     init(_ object: Object) {
         self.object = object

@@ -1,8 +1,8 @@
 internal import Backups
 internal import Platform
 
-/// Where a bucket is reached.
-struct StoreAddress: Sendable, Hashable {
+/// The URL of a bucket.
+struct S3Address: Sendable, Hashable {
     /// `http` or `https`
     var scheme: String
     /// As the header `Host` has it: with the port, unless it is the scheme's own.

@@ -2,9 +2,9 @@ package import EtcdAPI
 internal import EtcdWire
 internal import Synchronization
 
-/// The store of an operator, open only while it holds the lease: before, it has not read what Kubernetes has; afterwards,
-/// another one writes there.
-package final class HeldStore: ForwardingStore {
+/// Refuses all calls unless this operator holds the Lease. Before that it has not loaded the state from Kubernetes, and
+/// afterwards another operator writes there.
+package final class LeaseGatedStore: ForwardingStore {
     private let store: any StoreClient
     private let isHeld = Mutex<(@Sendable () -> Bool)?>(nil)
 

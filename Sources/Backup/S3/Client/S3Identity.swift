@@ -2,8 +2,8 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// Who we are to a store, and whom we trust to be it: read from files that change while the program runs.
-final class StoreIdentity: Sendable {
+/// The credentials and trusted CAs for a bucket, reloaded when their files change.
+final class S3Identity: Sendable {
     private let place: S3Location
     private let environment: [String: String]
     private let disk: any Disk

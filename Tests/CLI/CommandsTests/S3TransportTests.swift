@@ -7,17 +7,17 @@ import Testing
 
 @testable import Commands
 
-/// What travels between `HTTPStoreConnection` and a store, byte for byte.
-@Suite struct StoreConnectionTests {
+/// What travels between `HTTPS3Transport` and a store, byte for byte.
+@Suite struct S3TransportTests {
     private static let answer = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nETag: \"x\"\r\n\r\nhello"
 
     private func send(
         _ server: BareServer, _ method: String = "GET", target: String = "/", body: [UInt8]? = nil, most: Int = 100,
         limit: Duration = .seconds(10)
-    ) -> Result<StoreReply, StoreSilence> {
-        Result { () throws(StoreSilence) in
-            try HTTPStoreConnection().send(
-                StoreCall(
+    ) -> Result<S3HTTPResponse, S3TransportError> {
+        Result { () throws(S3TransportError) in
+            try HTTPS3Transport().send(
+                S3HTTPRequest(
                     method: method, url: "http://127.0.0.1:\(server.port)\(target)",
                     headers: [("host", "127.0.0.1:\(server.port)"), ("x-amz-date", "now")], body: body, mostBytes: most,
                     limit: limit))
@@ -49,7 +49,7 @@ import Testing
     func brokenAnswers() throws {
         for count in 0..<Self.answer.utf8.count {
             let server = try BareServer(Array(Self.answer.utf8.prefix(count)))
-            #expect(throws: StoreSilence.self, "after \(count) bytes") { try self.send(server).get() }
+            #expect(throws: S3TransportError.self, "after \(count) bytes") { try self.send(server).get() }
         }
     }
 
@@ -61,9 +61,9 @@ import Testing
         #expect(elsewhere.received.isEmpty, "It is not followed")
 
         let long = try BareServer(Array(Self.answer.utf8))
-        #expect(throws: StoreSilence("it sends more than was asked for")) { try self.send(long, most: 4).get() }
+        #expect(throws: S3TransportError("it sends more than was asked for")) { try self.send(long, most: 4).get() }
         let silent = try BareServer(nil)
-        #expect(throws: StoreSilence("not within 0.2 seconds")) {
+        #expect(throws: S3TransportError("not within 0.2 seconds")) {
             try self.send(silent, limit: .milliseconds(200)).get()
         }
     }

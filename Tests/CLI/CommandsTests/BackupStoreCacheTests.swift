@@ -5,9 +5,9 @@ import Testing
 @testable import Commands
 
 @Suite("The backup stores that the program has open")
-struct OpenStoresTests {
-    private static func stores(_ opened: Opened) -> OpenStores {
-        OpenStores { place throws(BackupError) in
+struct BackupStoreCacheTests {
+    private static func stores(_ opened: Opened) -> BackupStoreCache {
+        BackupStoreCache { place throws(BackupError) in
             opened.places.withLock { $0.append(place) }
             return NamedFiles(uri: place.path)
         }
