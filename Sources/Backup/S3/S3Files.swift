@@ -176,7 +176,7 @@ public final class S3Files: BackupFiles {
         _ name: String, at offset: Int64, count: Int, tag: String? = nil, isConditional: Bool = true, tries: Int = 4
     ) throws(BackupError) -> Part {
         var request = S3Request(
-            method: "GET", key: try self.key(name), right: "s3:GetObject", mostBytes: count, tries: tries)
+            method: "GET", key: try self.key(name), right: "s3:GetObject", maxBytes: count, tries: tries)
         request.headers = [("range", "bytes=\(offset)-\(offset + Int64(count) - 1)")]
         request.brings = count
         if let tag, isConditional { request.headers += ConditionalWriteProbe.headers(.unchanged(tag)) }

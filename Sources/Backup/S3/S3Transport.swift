@@ -18,20 +18,20 @@ public struct S3HTTPRequest: Sendable {
     /// PEM: who may vouch for the store, besides those that the system trusts.
     public var authorities: [UInt8]?
     /// A longer answer is no answer.
-    public var mostBytes: Int
+    public var maxBytes: Int
     /// How long all of it may take.
     public var limit: Duration
 
     public init(
         method: String, url: String, headers: [(name: String, value: String)], body: [UInt8]? = nil,
-        authorities: [UInt8]? = nil, mostBytes: Int, limit: Duration
+        authorities: [UInt8]? = nil, maxBytes: Int, limit: Duration
     ) {
         self.method = method
         self.url = url
         self.headers = headers
         self.body = body
         self.authorities = authorities
-        self.mostBytes = mostBytes
+        self.maxBytes = maxBytes
         self.limit = limit
     }
 }

@@ -9,7 +9,7 @@ final class S3Upload: BackupUpload {
     private let state: Mutex<State>
     private let sent = Mailbox<Result<Part, BackupError>>()
 
-    private static let mostOnTheirWay = 2
+    private static let maxInFlight = 2
 
     private struct Part: Sendable {
         var number: Int
@@ -62,7 +62,7 @@ final class S3Upload: BackupUpload {
         let id: String
         if let begun = state.id { id = begun } else { id = try self.begin() }
         state.id = id
-        while state.onTheirWay >= Self.mostOnTheirWay { try self.receive(&state) }
+        while state.onTheirWay >= Self.maxInFlight { try self.receive(&state) }
         state.count += 1
         let number = state.count
         var request = S3Request(method: "PUT", key: self.key, body: state.buffer, right: "s3:PutObject")

@@ -53,12 +53,12 @@ struct HostNames: Sendable, CustomStringConvertible {
     /// All names that an address has: there may be several.
     private static func names(of address: IPAddressBytes) -> [String] {
         let family = address.bytes.count == 4 ? AF_INET : AF_INET6
-        return unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 32 << 10) { room in
+        return unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 32 << 10) { capacity in
             var host = unsafe hostent()
             var found: UnsafeMutablePointer<hostent>?
             var problem: Int32 = 0
             let code = unsafe gethostbyaddr_r(
-                address.bytes, socklen_t(address.bytes.count), family, &host, room.baseAddress!, room.count, &found, &problem)
+                address.bytes, socklen_t(address.bytes.count), family, &host, capacity.baseAddress!, capacity.count, &found, &problem)
             guard code == 0, let found = unsafe found else { return [] }
             var names = unsafe found.pointee.h_name.map { unsafe [String(cString: $0)] } ?? []
             var alias = unsafe found.pointee.h_aliases

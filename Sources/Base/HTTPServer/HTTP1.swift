@@ -12,7 +12,7 @@ public struct HTTP1Request: Sendable {
     /// As ``CallContext/peer``.
     public var peer: String
     /// Of the client, while it has not the whole answer.
-    public let departure = Departure()
+    public let departure = ClientDisconnect()
     /// Whether it came over TLS.
     public var isSecure = false
     /// Set in place of ``body`` where ``HTTPServerConfiguration/streamsBody`` says so and the body's length is not known.

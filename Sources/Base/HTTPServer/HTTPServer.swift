@@ -31,9 +31,9 @@ public final class HTTPServer: Sendable {
     let mailboxes: [LoopMailbox]
     private let state = Mutex(State())
     private let bounds: ConnectionBounds
-    private let guests: Guests
+    private let openConnections: OpenConnections
     /// With those that are closing: over TLS a client may take seconds to agree to it.
-    private let mostChannels: Int
+    private let maxChannels: Int
     private let refusal: @Sendable (ConnectionRefusal) -> HTTP1Response
     /// Every connection is closed, and the event loops may end.
     private let isOver = Atomic(false)
@@ -54,9 +54,9 @@ public final class HTTPServer: Sendable {
         self.configuration = configuration
         let limits = configuration.limits
         let hasOwner = configuration.addresses.contains { if case .unix = $0 { true } else { false } }
-        let room = min(limits.maxConnections, OpenFiles.forConnections)
-        self.guests = Guests(room: room, hasOwner: hasOwner)
-        self.mostChannels = room + min(max(8, room / 2), (OpenFiles.limit - room) / 2)
+        let capacity = min(limits.maxConnections, OpenFiles.forConnections)
+        self.openConnections = OpenConnections(room: capacity, hasOwner: hasOwner)
+        self.maxChannels = capacity + min(max(8, capacity / 2), (OpenFiles.limit - capacity) / 2)
         self.bounds = ConnectionBounds(connections: limits.maxConnections, handshakes: limits.maxHandshakes)
         self.refusal = refusal
         self.methods = methods
@@ -232,14 +232,14 @@ public final class HTTPServer: Sendable {
             preconditionFailure("a connection is on a loop of the server's group")
         }
         let isWelcome = self.state.withLock { state in
-            guard !state.isDown, state.connections < self.mostChannels else { return false }
+            guard !state.isDown, state.connections < self.maxChannels else { return false }
             state.connections += 1
             return true
         }
         guard isWelcome else { throw ChannelError.ioOnClosedChannel }
         channel.closeFuture.whenComplete { _ in self.connectionClosed() }
-        let presence = Presence()
-        let refusal = self.guests.admit(channel, presence)
+        let activity = ConnectionActivity()
+        let refusal = self.openConnections.admit(channel, activity)
         if let security { try self.bounds.secure(channel, security, timeout: self.configuration.limits.handshakeTimeout) }
         let sniffer = ProtocolSniffer(
             connections: mailbox.connections.value, timeout: self.configuration.limits.handshakeTimeout
@@ -247,7 +247,7 @@ public final class HTTPServer: Sendable {
             if let refusal {
                 try self.refuse(channel, place, isHTTP2, mailbox.connections.value, refusal)
             } else {
-                try self.configure(channel, place, isHTTP2, mailbox.connections.value, presence)
+                try self.configure(channel, place, isHTTP2, mailbox.connections.value, activity)
             }
         }
         try channel.pipeline.syncOperations.addHandler(sniffer)
@@ -255,11 +255,11 @@ public final class HTTPServer: Sendable {
 
     private func configure(
         _ channel: any Channel, _ place: RPCConnection.Place, _ isHTTP2: Bool, _ connections: LoopConnections,
-        _ presence: Presence
+        _ activity: ConnectionActivity
     ) throws {
-        guard isHTTP2 else { return try self.addHTTP1(channel, place, connections, presence, self.http1) }
+        guard isHTTP2 else { return try self.addHTTP1(channel, place, connections, activity, self.http1) }
         let rpc = self.rpc(channel, place, connections)
-        try channel.pipeline.syncOperations.addHandler(RPCHandler(rpc, connections: connections, presence: presence))
+        try channel.pipeline.syncOperations.addHandler(RPCHandler(rpc, connections: connections, activity: activity))
     }
 
     /// Tells a client, in the protocol that it speaks, why it cannot stay.
@@ -270,15 +270,15 @@ public final class HTTPServer: Sendable {
         guard isHTTP2 else {
             var response = self.refusal(refusal)
             response.headers.replaceOrAdd(name: "connection", value: "close")
-            return try self.addHTTP1(channel, place, connections, Presence()) { [response] _, respond in respond(response) }
+            return try self.addHTTP1(channel, place, connections, ConnectionActivity()) { [response] _, respond in respond(response) }
         }
         var rpc = self.rpc(channel, place, connections)
         rpc.http2.fail(HTTP2Error(.enhanceYourCalm, "\(refusal)"))
-        try channel.pipeline.syncOperations.addHandler(RPCHandler(rpc, connections: connections, presence: Presence()))
+        try channel.pipeline.syncOperations.addHandler(RPCHandler(rpc, connections: connections, activity: ConnectionActivity()))
     }
 
     private func addHTTP1(
-        _ channel: any Channel, _ place: RPCConnection.Place, _ connections: LoopConnections, _ presence: Presence,
+        _ channel: any Channel, _ place: RPCConnection.Place, _ connections: LoopConnections, _ activity: ConnectionActivity,
         _ response: @escaping HTTP1Handler
     ) throws {
         // A client may end its side once it has asked.
@@ -286,7 +286,7 @@ public final class HTTPServer: Sendable {
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         let handler = HTTP1Channel(
             response, configuration: self.configuration, connections: connections, gate: self.gate(of: connections), place: place,
-            client: Self.client(channel), presence: presence)
+            client: Self.client(channel), activity: activity)
         try channel.pipeline.syncOperations.addHandler(handler)
     }
 

@@ -30,7 +30,7 @@ struct NamesOnOffer {
     }
 
     /// How long a shell is kept waiting.
-    static let patience: TimeAmount = .milliseconds(400)
+    static let timeout: TimeAmount = .milliseconds(400)
 
     /// The words before the one that is typed, and that one.
     private let before: [String]
@@ -120,7 +120,7 @@ struct NamesOnOffer {
         guard let request = try? HTTPClient.Request(url: address.url(path), tlsConfiguration: identity?.configuration) else {
             return nil
         }
-        let deadline = NIODeadline.now() + Self.patience
+        let deadline = NIODeadline.now() + Self.timeout
         let answer = MultiThreadedEventLoopGroup.singleton.any().makePromise(of: [UInt8]?.self)
         // Whichever comes first counts.
         answer.futureResult.eventLoop.scheduleTask(deadline: deadline) { answer.succeed(nil) }

@@ -84,7 +84,7 @@ public struct Drill: Sendable {
     }
 
     /// How long the cluster may take to recover before the drill gives up.
-    private func patience(for scenario: DrillScenario, _ cluster: EtcdCluster) -> Duration {
+    private func timeout(for scenario: DrillScenario, _ cluster: EtcdCluster) -> Duration {
         let recovery = cluster.spec.recovery
         // A controller that restores by itself first waits for the quorum to come back.
         let wait = scenario == .quorumLoss && recovery.quorumLossMode == .automatic ? recovery.quorumLossWaitFor : .zero
@@ -100,7 +100,7 @@ public struct Drill: Sendable {
             try await self.clock.sleep(for: Self.calm)
             let step = DrillStep(
                 scenario: scenario, stage: self.stage, journal: journal, clients: clients, clock: self.clock, prefix: prefix,
-                patience: self.patience(for: scenario, journal.cluster), isCopy: self.isCopy)
+                timeout: self.timeout(for: scenario, journal.cluster), isCopy: self.isCopy)
             var report = try await step.play()
             if report.recovery != nil, scenario == self.spec.steps.last { try await self.clock.sleep(for: Self.calm) }
             report.end = clients.elapsed

@@ -22,7 +22,7 @@ final class DrillJournal: Sendable {
     /// How often members are asked for their role.
     private static let interval: Duration = .milliseconds(250)
     /// A member that takes longer to say who leads counts as down.
-    private static let patience: Duration = .milliseconds(500)
+    private static let timeout: Duration = .milliseconds(500)
 
     init(
         _ stage: any DrillStage, cluster: EtcdCluster, clients: DrillClients, clock: any WallClock,
@@ -86,7 +86,7 @@ final class DrillJournal: Sendable {
         await withTaskGroup(of: (String, MemberTimeline.State).self) { group in
             for member in members {
                 group.addTask {
-                    let connection = self.stage.connector.connect(to: [member.endpoint], timeout: Self.patience)
+                    let connection = self.stage.connector.connect(to: [member.endpoint], timeout: Self.timeout)
                     guard let response = try? await connection.status() else { return (member.name, .down) }
                     if response.isLearner { return (member.name, .learner) }
                     if response.leader == 0 { return (member.name, .leaderless) }

@@ -4,7 +4,7 @@ internal import Resources
 
 extension ClusterAuthorities {
     /// How many passwords are kept: data that is restored may have an old one.
-    private static let mostPasswords = 16
+    private static let maxPasswords = 16
 
     func rootPasswords(of cluster: EtcdCluster) async throws(ActionError) -> RootPasswords {
         let kept = try await self.keptPasswords(of: cluster)
@@ -20,7 +20,7 @@ extension ClusterAuthorities {
         let kept = try await self.keptPasswords(of: cluster)
         if kept.first != wanted {
             let all = [wanted] + kept.filter { $0 != wanted }
-            try await self.keep(Array(all.prefix(Self.mostPasswords)), of: cluster)
+            try await self.keep(Array(all.prefix(Self.maxPasswords)), of: cluster)
         }
         return wanted
     }

@@ -18,9 +18,9 @@ public enum DerivedName {
     public static func name(_ base: String, _ suffix: String) -> String {
         let whole = "\(base)-\(suffix)"
         guard whole.utf8.count > self.limit else { return whole }
-        let room = self.limit - suffix.utf8.count - self.hashDigits - 2
-        precondition(room > 0, "the suffix \(suffix) leaves no room for a name")
-        var kept = base.utf8.prefix(room)
+        let capacity = self.limit - suffix.utf8.count - self.hashDigits - 2
+        precondition(capacity > 0, "the suffix \(suffix) leaves no room for a name")
+        var kept = base.utf8.prefix(capacity)
         while kept.last == UInt8(ascii: "-") { kept = kept.dropLast() }
         let digits = String(FNV1a.checksum(base.utf8), radix: 36).utf8.suffix(self.hashDigits)
         let zeros = String(repeating: "0", count: self.hashDigits - digits.count)

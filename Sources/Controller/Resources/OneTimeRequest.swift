@@ -19,7 +19,7 @@ extension OneTimeRequest {
 /// Constants and rules shared by snapshot and restore requests.
 public enum OneTimeRequests {
     /// How long an order stands where nobody said.
-    public static let patience: Duration = .seconds(600)
+    public static let timeout: Duration = .seconds(600)
 
     /// Why an order failed without having been carried out, as `status.reason` says it.
     public enum Refusal: String, Sendable, Hashable, CaseIterable {
@@ -60,7 +60,7 @@ extension EtcdSnapshot: OneTimeRequest {
     public var chosenEnd: Timestamp? { self.spec.expires }
     /// A scheduled one stands until it is taken: nobody would ask again.
     public var standardEnd: Timestamp? {
-        self.isScheduled ? nil : self.metadata.creationTimestamp.map { $0 + OneTimeRequests.patience }
+        self.isScheduled ? nil : self.metadata.creationTimestamp.map { $0 + OneTimeRequests.timeout }
     }
 
     /// Whether the controller asked for it by the cluster's schedule.
@@ -72,7 +72,7 @@ extension EtcdSnapshot: OneTimeRequest {
 extension EtcdRestore: OneTimeRequest {
     public var chosenEnd: Timestamp? { self.spec.expires }
     public var standardEnd: Timestamp? {
-        self.status.expires ?? self.metadata.creationTimestamp.map { $0 + OneTimeRequests.patience }
+        self.status.expires ?? self.metadata.creationTimestamp.map { $0 + OneTimeRequests.timeout }
     }
 
     /// The name of the restore that the controller asks for itself after a loss of quorum.

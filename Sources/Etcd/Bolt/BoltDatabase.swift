@@ -181,7 +181,7 @@ public final class BoltDatabase {
     /// Writes pages in their order, neighbours together.
     private func write(_ placed: [PlacedPart], pageSize: Int) throws(DiskError) {
         let parts = placed.sorted { $0.run.start < $1.run.start }
-        let most = (1 << 20) / pageSize
+        let limit = (1 << 20) / pageSize
         var next = 0
         while next < parts.count {
             let first = next
@@ -190,7 +190,7 @@ public final class BoltDatabase {
                 count += parts[next].run.count
                 next += 1
             } while next < parts.count && parts[next].run.start == parts[next - 1].run.end
-                && count + parts[next].run.count <= most
+                && count + parts[next].run.count <= limit
             var bytes = [UInt8](repeating: 0, count: count * pageSize)
             unsafe bytes.withUnsafeMutableBytes { bytes in
                 for part in parts[first..<next] {

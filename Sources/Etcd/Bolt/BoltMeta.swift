@@ -19,7 +19,7 @@ public struct BoltMeta: Sendable, Hashable {
     /// Bytes in the page header and the meta after it.
     static let size = PageHeader.size + 64
     /// More than a file may have.
-    static let mostPages: UInt64 = 1 << 38
+    static let maxPages: UInt64 = 1 << 38
     static let pageSizes: [Int] = (0..<15).map { 1024 << $0 }
 
     /// What a meta page holds, or in words why it is none.
@@ -58,7 +58,7 @@ public struct BoltMeta: Sendable, Hashable {
         guard Self.pageSizes.contains(meta.pageSize) else {
             return .invalid(offset: offset + 24, what: "meta page \(id) has page size \(meta.pageSize)")
         }
-        guard meta.highWaterMark > 2, meta.highWaterMark < Self.mostPages else {
+        guard meta.highWaterMark > 2, meta.highWaterMark < Self.maxPages else {
             return .invalid(offset: offset + 56, what: "meta page \(id) counts \(meta.highWaterMark) pages")
         }
         guard (2..<meta.highWaterMark).contains(meta.root) else {

@@ -213,8 +213,8 @@ public final class BoltWriteTransaction {
             return run
         }
         let run = PageRun(start: self.highWaterMark, count: count)
-        guard run.end < BoltMeta.mostPages else {
-            throw self.error("the file would have more than \(BoltMeta.mostPages) pages")
+        guard run.end < BoltMeta.maxPages else {
+            throw self.error("the file would have more than \(BoltMeta.maxPages) pages")
         }
         self.highWaterMark = run.end
         return run

@@ -220,13 +220,13 @@ final class Node {
         var parts: [Range<Int>] = []
         var start = 0
         var remaining = self.size
-        while self.count - start > 4, remaining >= pageSize || self.count - start > Self.mostElements {
+        while self.count - start > 4, remaining >= pageSize || self.count - start > Self.maxElements {
             var end = start
             var size = PageHeader.size
             while end < self.count - 2 {
                 let element = self.elements[end]
                 let next = MappedPage.elementSize + element.keyCount + element.valueCount
-                if end - start >= 2, size + next > threshold || end - start >= Self.mostElements { break }
+                if end - start >= 2, size + next > threshold || end - start >= Self.maxElements { break }
                 size += next
                 end += 1
             }
@@ -239,7 +239,7 @@ final class Node {
     }
 
     /// A page counts its elements with 16 bits, and the freelist gives the highest number another meaning.
-    private static let mostElements = 0xFFFE
+    private static let maxElements = 0xFFFE
 
     /// Bytes of a part as a page.
     func size(of part: Range<Int>) -> Int {

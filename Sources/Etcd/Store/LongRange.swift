@@ -26,8 +26,8 @@ public struct LongRange: Sendable {
     public func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongRangeReader {
         var rows = try self.find(in: snapshot, pause)
         if self.request.rearranges || self.request.keysOnly { try self.arrange(&rows) }
-        let more = rows.places.count > self.request.mostKeys
-        if more { rows.places.removeSubrange(self.request.mostKeys...) }
+        let more = rows.places.count > self.request.maxKeys
+        if more { rows.places.removeSubrange(self.request.maxKeys...) }
         try rows.checkUndisturbed()
         return LongRangeReader(
             head: RangeResponse(header: self.header).encoded(), rows: rows,
@@ -49,7 +49,7 @@ public struct LongRange: Sendable {
         }
         var stored: [BoltValuePlace] = []
         stored.reserveCapacity(ids.count)
-        let sent = self.request.keysOnly ? 0 : self.request.mostKeys
+        let sent = self.request.keysOnly ? 0 : self.request.maxKeys
         do throws(BoltError) {
             // Not there before the first commit, when all rows are recent.
             try snapshot.bucket(Array(Bucket.key.rawValue.utf8))?.forEachPlace(of: keys, width: RowID.putBytes) { place in

@@ -30,7 +30,7 @@ extension Store {
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
         // etcd cuts before it sorts unless an order is asked for, even by another target than the key.
         let isPlain = !request.isFiltered && request.sortOrder == .none
-        let wanted = request.countOnly ? 0 : isPlain && request.mostKeys < .max ? request.mostKeys + 1 : .max
+        let wanted = request.countOnly ? 0 : isPlain && request.maxKeys < .max ? request.maxKeys + 1 : .max
         return self.select(range, at: revision, limit: wanted)
     }
 
@@ -39,8 +39,8 @@ extension Store {
         kvs.reserveCapacity(selection.found.count)
         for id in selection.found { kvs.append(try self.row(id)) }
         if request.rearranges { kvs = request.arrange(kvs).map { kvs[$0] } }
-        let more = kvs.count > request.mostKeys
-        if more { kvs.removeSubrange(request.mostKeys...) }
+        let more = kvs.count > request.maxKeys
+        if more { kvs.removeSubrange(request.maxKeys...) }
         if request.keysOnly {
             for index in kvs.indices { kvs[index].value = [] }
         }
@@ -105,7 +105,7 @@ extension Store {
 }
 
 extension RangeRequest {
-    var mostKeys: Int { self.limit > 0 ? Int(clamping: self.limit) : .max }
+    var maxKeys: Int { self.limit > 0 ? Int(clamping: self.limit) : .max }
 
     /// Whether the answer may have other keys than the index, or have them in another order.
     var rearranges: Bool { self.isFiltered || self.sortTarget != .key || self.sortOrder == .descend }

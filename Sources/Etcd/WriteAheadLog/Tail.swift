@@ -84,15 +84,15 @@ private struct Following {
         self.next = lastIndex &+ 1
         var offset = start
         // Bytes made so that long records seem to begin everywhere would take hours: where that shows, they are refused.
-        var patience = 16 * bytes.count
+        var timeout = 16 * bytes.count
         while offset + Frame.headerBytes <= bytes.count {
             let field = Frame.lengthField(bytes, at: offset)
             guard field != 0, var before = Frame.record(field, bytes, at: offset) else {
                 offset += 8
                 continue
             }
-            patience -= Self.length(bytes, at: before.end)
-            guard patience > 0 else {
+            timeout -= Self.length(bytes, at: before.end)
+            guard timeout > 0 else {
                 self.count += 1
                 return
             }

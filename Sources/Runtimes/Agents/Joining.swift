@@ -144,11 +144,11 @@ extension AgentIdentity {
         let result: Result<JoinResponse, RuntimeError>
         let pair = KeyPair()
         do throws(RuntimeError) {
-            let door = Door(http: http, controller: controller)
-            let authority = try await door.authority(of: token)
+            let listener = JoinClient(http: http, controller: controller)
+            let authority = try await listener.authority(of: token)
             let request = JoinRequest(
                 token: text, name: name, host: host, port: port, labels: labels, publicKey: pair.publicKey, machine: machine)
-            result = .success(try await door.enter(request, authority))
+            result = .success(try await listener.enter(request, authority))
         } catch {
             result = .failure(error)
         }
@@ -160,8 +160,8 @@ extension AgentIdentity {
     }
 }
 
-/// The controller's side as a machine sees it that is about to join.
-private struct Door {
+/// Calls the controller's join endpoint from a host.
+private struct JoinClient {
     let http: HTTPClient
     let controller: String
 

@@ -6,13 +6,13 @@ internal import Domain
 /// - Parameter taken: What a member that was taken over keeps. Where a flag is there twice, etcd goes by the last.
 func etcdArguments(
     _ place: MemberLocation, _ options: StartOptions, _ engine: EngineProgram, in directory: MemberDirectory,
-    at doors: MemberDoors? = nil, as taken: TakenMember? = nil
+    at listenAddresses: ListenAddresses? = nil, as taken: TakenMember? = nil
 ) -> [String] {
     // etcd takes both on one port.
     let isEither = options.security?.clients == .either
     let clientURLs = (isEither ? [place.clientURL.replacing("https://", with: "http://")] : []) + [place.clientURL]
     func listening(_ urls: [String]) -> String {
-        urls.map { doors?.listening(for: $0) ?? $0 }.joined(separator: ",")
+        urls.map { listenAddresses?.listening(for: $0) ?? $0 }.joined(separator: ",")
     }
     func name(_ member: String) -> String { member == place.name ? taken?.name ?? member : member }
     let kept = taken?.urls(options.security)
@@ -37,7 +37,7 @@ func etcdArguments(
     let log = engine.type == .etcd ? [("logger", "zap"), ("log-outputs", "stderr")] : []
     // A member that lost entries would answer with old data. So it compares itself with the others, and ends where it differs.
     let check = engine.mayLoseEntries ? ["--experimental-initial-corrupt-check=true"] : []
-    let health = doors.map { ["--listen-metrics-urls", $0.healthURL] } ?? []
+    let health = listenAddresses.map { ["--listen-metrics-urls", $0.healthURL] } ?? []
     let security = options.security?.flags(in: directory) ?? []
     // Go takes the value of a switch only behind an equals sign.
     let others = taken?.flags(for: engine, options.security) ?? []

@@ -56,10 +56,10 @@ extension ProcessRuntime {
         } else {
             ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
         }
-        let doors = self.settings.doors
+        let listenAddresses = self.settings.listenAddresses
         var record = MemberRecord(
-            name: member, host: cluster.host, clientPort: ports?.client ?? doors?.client ?? 0,
-            peerPort: ports?.peer ?? doors?.peer ?? 0,
+            name: member, host: cluster.host, clientPort: ports?.client ?? listenAddresses?.client ?? 0,
+            peerPort: ports?.peer ?? listenAddresses?.peer ?? 0,
             created: self.clock.now().description, owner: cluster.owner)
         record.security = security
         try directory.write(record, on: self.disk)

@@ -18,7 +18,7 @@ public actor ProcessRuntime: Runtime {
         /// `$XDG_RUNTIME_DIR`, or `/tmp` where there is none.
         public var portDirectory: String?
         /// Where the only member listens, in a pod. Nil on machines, where each member gets ports that are free.
-        public var doors: MemberDoors?
+        public var listenAddresses: ListenAddresses?
         /// Below the kernel's range for outgoing connections (32768 to 60999).
         public var ports: ClosedRange<Int> = 20_000...32_000
         /// Bytes above which a member's log is rotated.
@@ -94,7 +94,7 @@ public actor ProcessRuntime: Runtime {
         self.nativePrograms = settings.nativeProgram.map { [$0] } ?? [executable(), "/proc/self/exe"].compactMap(\.self)
         self.clusterID = settings.clusterID
         self.registry =
-            settings.doors == nil
+            settings.listenAddresses == nil
             ? PortRegistry(
                 directory: settings.portDirectory ?? PortRegistry.defaultDirectory(settings.environment),
                 range: settings.ports, disk: disk) : nil
@@ -290,7 +290,7 @@ public actor ProcessRuntime: Runtime {
         let command = Command(
             program: engine.path,
             arguments: engine.subcommand
-                + etcdArguments(place, options, engine, in: directory, at: self.settings.doors, as: record.taken),
+                + etcdArguments(place, options, engine, in: directory, at: self.settings.listenAddresses, as: record.taken),
             environment: memberEnvironment(self.environment, engine: engine), directory: directory.path,
             output: .file(directory.log))
         let words = ([engine.path] + command.arguments).joined(separator: " ")
@@ -363,9 +363,9 @@ public actor ProcessRuntime: Runtime {
         guard let handle = try ProcessHandle(process.pid),
             try self.table.running(process.pid, on: directory.data) == process
         else { return }
-        for (signal, patience) in [(SIGTERM, grace), (SIGKILL, .seconds(10))] {
+        for (signal, timeout) in [(SIGTERM, grace), (SIGKILL, .seconds(10))] {
             try handle.signal(signal)
-            let deadline = self.clock.uptime() + patience
+            let deadline = self.clock.uptime() + timeout
             while !handle.hasEnded && self.clock.uptime() < deadline { try await self.pause(.milliseconds(10)) }
             if handle.hasEnded { return }
         }

@@ -23,13 +23,13 @@ public struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
         var witnesses: [[Int]] = Array(repeating: [], count: objects.count)
         var steps = 0
         var open = Array(objects.indices)
-        var patience = min(1000, self.budget)
+        var timeout = min(1000, self.budget)
         // All objects by turns, with ever more patience: the one that is easiest to refute decides.
         while !open.isEmpty {
             var unfinished: [Int] = []
             for object in open {
                 let before = objects[object].search.steps
-                let outcome = objects[object].search.run(until: min(patience, before + self.budget - steps))
+                let outcome = objects[object].search.run(until: min(timeout, before + self.budget - steps))
                 steps += objects[object].search.steps - before
                 switch outcome {
                 case .found(let placed): witnesses[object] = placed.map { objects[object].members[$0] }
@@ -40,7 +40,7 @@ public struct LinearizabilityChecker<Model: SequentialModel>: Sendable {
             }
             guard unfinished.isEmpty || steps < self.budget else { return .undecided(steps: steps) }
             open = unfinished
-            patience *= 4
+            timeout *= 4
         }
         return .linearizable(witnesses)
     }

@@ -31,8 +31,8 @@ import Testing
 
     @Test func whatIsWrittenIsRead() throws {
         var random = SeededRandom(seed: 1)
-        func bytes(_ most: Int) -> [UInt8] {
-            (0..<Int.random(in: 0...most, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
+        func bytes(_ limit: Int) -> [UInt8] {
+            (0..<Int.random(in: 0...limit, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
         }
         for number in 0..<100 as Range<UInt64> {
             let piece = ArchivePiece(

@@ -283,8 +283,8 @@ import Testing
     /// Segments grow, are closed and lose their pieces, while others read what they once found.
     @Test(arguments: 0..<12 as Range<UInt64>) func readersNeverGetOtherBytes(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
-        func bytes(_ most: Int) -> [UInt8] {
-            (0..<Int.random(in: 0...most, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
+        func bytes(_ limit: Int) -> [UInt8] {
+            (0..<Int.random(in: 0...limit, using: &random)).map { _ in UInt8.random(in: 0...255, using: &random) }
         }
         let store = MemoryFiles()
         var writers = [PieceWriter(store, "archive/1-0/1.wal"), PieceWriter(store, "archive/2-0/1.wal")]

@@ -135,10 +135,10 @@ import Testing
         #expect(problem(whole + [1] + Self.bigEndian(2) + Self.bigEndian(1001)) == .tooLarge(size: 1001, limit: 1000))
         // Entries together are held to the limit too.
         let first = RaftEntry(term: 3, index: 1, data: Array(repeating: 0, count: 900)).encoded()
-        let room = 1000 - first.count
+        let capacity = 1000 - first.count
         #expect(
             problem(whole + [1] + Self.bigEndian(2) + Self.bigEndian(UInt64(first.count)) + first + Self.bigEndian(200))
-                == .tooLarge(size: 200, limit: room))
+                == .tooLarge(size: 200, limit: capacity))
 
         var decoder = MessageStreamDecoder(limit: 10)
         decoder.receive(Self.bigEndian(11))

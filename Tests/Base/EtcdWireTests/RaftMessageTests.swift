@@ -78,9 +78,9 @@ import Testing
 
     @Test func limits() throws {
         let entry: [UInt8] = [0x3A, 0]
-        let most = Array(repeatElement(entry, count: RaftMessage.maximumEntries).joined())
-        #expect(try RaftMessage(decoding: most).entries.count == RaftMessage.maximumEntries)
-        #expect(throws: WireError.self) { try RaftMessage(decoding: most + entry) }
+        let limit = Array(repeatElement(entry, count: RaftMessage.maximumEntries).joined())
+        #expect(try RaftMessage(decoding: limit).entries.count == RaftMessage.maximumEntries)
+        #expect(throws: WireError.self) { try RaftMessage(decoding: limit + entry) }
         // Responses in responses, without end.
         var bytes: [UInt8] = []
         for _ in 0..<100 {

@@ -5,7 +5,7 @@ import Testing
 struct DepartureTests {
     @Test("Whoever works for one is told, also when it asks late")
     func told() async throws {
-        let (departures, source) = AsyncStream.makeStream(of: Departure.self)
+        let (departures, source) = AsyncStream.makeStream(of: ClientDisconnect.self)
         let http1: HTTP1Handler = { request, _ in
             let departure = request.departure
             departure.whenGone { source.yield(departure) }

@@ -74,7 +74,7 @@ struct LiveTests {
             client.send(.headers(1, Client.request("/test.Live/Flood")), .data(1, Client.message([]), end: true))
             let call = try await poll("the stream opens") { live.openStreams.first }
             // Until nothing has moved for as long as many looks take: all buffers on the way are full.
-            var (written, most, looks) = (0, 0, 0)
+            var (written, limit, looks) = (0, 0, 0)
             while looks < 50 {
                 guard call.canWrite else {
                     let pending = call.pendingBytes
@@ -91,10 +91,10 @@ struct LiveTests {
                     }
                 }
                 written += 1
-                most = max(most, call.pendingBytes)
+                limit = max(limit, call.pendingBytes)
             }
             // A mark, not a wall: bytes that are just being handed over are counted late, and a message more may pass.
-            #expect(most < 2 * (256 << 10), "\(most) bytes")
+            #expect(limit < 2 * (256 << 10), "\(limit) bytes")
             #expect(written > 50 && written < 5_000, "\(written) messages")
             live.send { $0.finish(call.id, .ok) }
             let frames = client.answer(1)

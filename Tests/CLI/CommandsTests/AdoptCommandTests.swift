@@ -68,7 +68,7 @@ struct AdoptCommandTests {
         var etcd = OldEtcd()
         etcd.members[1].clientURLs = ["http://10.0.0.9:2379"]
         etcd.members[2].clientURLs = ["http://localhost:2379"]
-        (etcd.doors["http://10.0.0.9:2379"], etcd.doors["http://localhost:2379"]) = (1, 3)
+        (etcd.listenAddresses["http://10.0.0.9:2379"], etcd.listenAddresses["http://localhost:2379"]) = (1, 3)
         let old = try await Self.look(etcd)
         #expect(old.members[1].status == nil && old.members[2].status == nil)
         #expect(old.members[1].failure == "another member answers at http://10.0.0.9:2379")

@@ -71,7 +71,7 @@ struct CompletionTests {
 
     @Test("Without a controller, and with one that does not answer, there are soon no names")
     func silence() async throws {
-        #expect(NamesOnOffer.patience < .milliseconds(500))
+        #expect(NamesOnOffer.timeout < .milliseconds(500))
         func offer(_ address: String) -> [String] {
             NamesOnOffer(words: ["quorate", "logs", "--server", address, ""], index: 4).names(.clustersAndMembers)
         }

@@ -7,7 +7,7 @@ struct OldEtcd: EtcdConnector {
 
     var members: [Member]
     /// Who answers at a URL, by id; by default each member at its own.
-    var doors: [String: UInt64]
+    var listenAddresses: [String: UInt64]
     var down: Set<UInt64> = []
     var leader: UInt64 = 1
     var version = "3.5.1"
@@ -25,8 +25,8 @@ struct OldEtcd: EtcdConnector {
                 id: UInt64(number), name: String(["a", "b", "c", "d", "e"][number - 1]),
                 peerURLs: ["\(scheme)://10.0.0.\(number):2380"], clientURLs: ["\(scheme)://10.0.0.\(number):2379"])
         }
-        self.doors = [:]
-        for member in self.members { self.doors[member.clientURLs[0]] = member.id }
+        self.listenAddresses = [:]
+        for member in self.members { self.listenAddresses[member.clientURLs[0]] = member.id }
     }
 
     func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
@@ -44,7 +44,7 @@ private struct OldConnection: EtcdConnection {
 
     private func answering() throws(EtcdError) -> UInt64 {
         for endpoint in self.endpoints {
-            if let id = self.etcd.doors[endpoint], !self.etcd.down.contains(id) { return id }
+            if let id = self.etcd.listenAddresses[endpoint], !self.etcd.down.contains(id) { return id }
         }
         throw EtcdError(.unavailable, "connection refused", isUnsent: true)
     }

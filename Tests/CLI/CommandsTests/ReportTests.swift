@@ -125,7 +125,7 @@ struct ReportTests {
     }
 
     @Test("What hangs is given up")
-    func patience() async throws {
+    func timeout() async throws {
         let response = try await ReportCollector.limited(to: .seconds(60)) { 7 }
         #expect(response == 7)
         for limit in [Duration.milliseconds(1), .zero, .seconds(-1)] {

@@ -19,7 +19,7 @@ import Testing
             try HTTPS3Transport().send(
                 S3HTTPRequest(
                     method: method, url: "http://127.0.0.1:\(server.port)\(target)",
-                    headers: [("host", "127.0.0.1:\(server.port)"), ("x-amz-date", "now")], body: body, mostBytes: most,
+                    headers: [("host", "127.0.0.1:\(server.port)"), ("x-amz-date", "now")], body: body, maxBytes: most,
                     limit: limit))
         }
     }

@@ -116,10 +116,10 @@ struct BucketTests {
         }
         #expect(await look().trouble == nil)
         clock.advance(by: .seconds(60))
-        await clock.endingSleeps(upTo: RemoteListings.patience) {
+        await clock.endingSleeps(upTo: RemoteListings.timeout) {
             // A listing that is only being refreshed is no problem until it is late.
             #expect(await look() == .init(snapshots: Self.listing(1)))
-            clock.advance(by: RemoteListings.patience)
+            clock.advance(by: RemoteListings.timeout)
             for _ in 0..<3 {
                 let seen = await look()
                 #expect(seen.snapshots == Self.listing(1) && seen.trouble?.error.code == .unavailable)
@@ -257,7 +257,7 @@ struct BucketTests {
     }
 
     @Test("A failure is final after three tries; where the store is away, after ten minutes")
-    func patience() {
+    func timeout() {
         let first = Timestamp(seconds: 1_795_000_000)
         var failure = ClusterMemory.Failure(reason: ActionError.storeAway, message: "", first: first, last: first, count: 9)
         #expect(!failure.isFinal(at: first + .seconds(599)) && failure.isFinal(at: first + .seconds(600)))

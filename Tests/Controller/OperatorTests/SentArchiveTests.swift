@@ -500,7 +500,7 @@ struct SentArchiveStateTests {
     }
 
     @Test("In a quiet cluster a failure is told after a minute; one of retention says that entries arrive")
-    func patience() {
+    func timeout() {
         var state = SentArchiveState(bucket: "s3://b", spool: "/s")
         state.add(Self.local(3), at: Self.start)
         state.receive(Self.delivery(3), at: Self.start)

@@ -88,7 +88,7 @@ struct TroubleKindTests {
     }
 
     @Test("A trouble begins once it has held for minutes, and ends once it was away for as long")
-    func patience() {
+    func timeout() {
         let short = Self.disks(slow: 0.18, from: 555)
         #expect(TroubleKind.slowLog.detect(Self.input(short)) == nil)
         #expect(TroubleKind.slowLog.detect(Self.input(short, after: ["SlowLog"])) != nil)

@@ -138,10 +138,10 @@ struct UndeleteWriterTests {
     @Test("Room is what is free in the file, and what is left to the quota")
     func room() {
         let mebibyte = 1 << 20
-        let tight = UndeleteRoom(size: 90 << 20, inUse: 85 << 20, quota: 100 << 20)
+        let tight = QuotaHeadroom(size: 90 << 20, inUse: 85 << 20, quota: 100 << 20)
         #expect(tight.holds(Array(repeating: mebibyte, count: 9)))
         #expect(!tight.holds(Array(repeating: mebibyte, count: 10)))
         // A database of its full size takes nothing, whatever is free in it.
-        #expect(!UndeleteRoom(size: 100 << 20, inUse: 0, quota: 100 << 20).holds([1]))
+        #expect(!QuotaHeadroom(size: 100 << 20, inUse: 0, quota: 100 << 20).holds([1]))
     }
 }

@@ -91,7 +91,7 @@ struct TroubleTests {
     }
 
     @Test("A member that was down for 15 seconds is a trouble, and none before: the controller starts it again")
-    func patience() {
+    func timeout() {
         var cluster = Self.cluster([("Degraded", .true, "UnhealthyMembers")])
         var member = MemberStatus(name: "orders-1")
         (member.state, member.unhealthySince) = (.unhealthy, Self.now - .seconds(14))

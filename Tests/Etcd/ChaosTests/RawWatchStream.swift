@@ -27,8 +27,8 @@ final class RawWatchStream: Sendable {
         guard let socket = Sockets.connect(to: port) else { throw TestSupportError("nobody listens on \(port)") }
         self.socket = socket
         var bytes = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
-        let most: [UInt8] = [0x7F, 0xFF, 0xFF, 0xFF]
-        bytes += readsLittle ? Self.frame(4, []) : Self.frame(4, [0, 4] + most)
+        let limit: [UInt8] = [0x7F, 0xFF, 0xFF, 0xFF]
+        bytes += readsLittle ? Self.frame(4, []) : Self.frame(4, [0, 4] + limit)
         if !readsLittle { bytes += Self.frame(8, [0x7F, 0xFF, 0, 0]) }
         try self.send(bytes + Self.headers("/etcdserverpb.Watch/Watch", stream: 1))
     }

@@ -18,7 +18,7 @@ struct LogMemoryTests {
 
     /// Puts so many values, ten at a time, and returns the most bytes that a member held.
     private func put(_ count: Int, _ cluster: CoreCluster) throws -> Int {
-        var most = 0
+        var limit = 0
         for round in 0..<count / 10 {
             let leader = try #require(cluster.leader)
             let calls = (0..<10).map { number in
@@ -29,17 +29,17 @@ struct LogMemoryTests {
             for call in calls {
                 if case .failure(let error) = cluster.answers[call] { Issue.record(error) }
             }
-            most = max(most, cluster.machines.map(\.logBytes).max() ?? 0)
+            limit = max(limit, cluster.machines.map(\.logBytes).max() ?? 0)
         }
-        return most
+        return limit
     }
 
     @Test("Large values do not pile up, and who misses more than is kept is sent the database")
     func largeValues() throws {
         let cluster = try self.cluster()
-        let most = try self.put(200, cluster)
+        let limit = try self.put(200, cluster)
         // What is kept, what comes until the next snapshot, and what is not applied yet.
-        #expect(most <= Self.catchUpBytes + Self.snapshotBytes + 10 * (Self.valueBytes + 100), "\(most) bytes")
+        #expect(limit <= Self.catchUpBytes + Self.snapshotBytes + 10 * (Self.valueBytes + 100), "\(limit) bytes")
         #expect(cluster.snapshotsSent == 0, "nobody was behind")
 
         let absent = (try #require(cluster.leader) + 1) % 3

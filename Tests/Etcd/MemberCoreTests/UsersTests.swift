@@ -116,8 +116,8 @@ struct UsersTests {
             used.refusal(.auth(.authenticate(AuthenticateRequest(name: name, password: password))), nil)
         }
         #expect(refusal("anna", "anna") == nil && refusal("anna", "bob") == .authFailed && refusal("none", "") == .authFailed)
-        let guest = AuthUserAddRequest(name: "guest", options: UserAddOptions(noPassword: true))
-        #expect(used.refusal(.auth(.userAdd(guest)), try used.credentials("root")) == nil)
+        let connection = AuthUserAddRequest(name: "guest", options: UserAddOptions(noPassword: true))
+        #expect(used.refusal(.auth(.userAdd(connection)), try used.credentials("root")) == nil)
         #expect(refusal("guest", "") == .noPasswordUser)
         #expect(used.refusal(.auth(.disable), try used.credentials("root")) == nil)
         #expect(refusal("anna", "anna") == .authNotEnabled)

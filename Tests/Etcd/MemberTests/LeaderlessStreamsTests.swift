@@ -16,13 +16,13 @@ struct LeaderlessStreamsTests {
             let uptime = Duration.milliseconds(tenth * 100)
             guard streams.isDue(hasLeader: leader.contains(tenth), at: uptime, election: .seconds(1)) else { continue }
             let open = (tenth < 30 ? [Self.early] : [Self.early, Self.late]).filter { ended[$0] == nil }
-            for stream in streams.overdue(open, at: uptime, patience: .seconds(3)) { ended[stream] = tenth }
+            for stream in streams.overdue(open, at: uptime, timeout: .seconds(3)) { ended[stream] = tenth }
         }
         return ended
     }
 
     @Test("Each waits for a leader from when it was opened, or the leader was lost")
-    func patience() {
+    func timeout() {
         #expect(self.ends(leader: [10]) == [Self.early: 41, Self.late: 62])
         #expect(self.ends(leader: [10, 40]) == [Self.early: 71, Self.late: 71])
         #expect(self.ends(leader: [10, 40, 70]) == [:])

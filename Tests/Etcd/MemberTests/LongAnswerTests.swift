@@ -125,15 +125,15 @@ struct LongAnswerTests {
         let bench = try LongAnswerBench(valueBytes: valueBytes)
         let snapshot = try bench.ask(1)
         bench.work()
-        var most = 0
+        var limit = 0
         for _ in 0..<200 where bench.trailers[1] == nil {
-            most = max(most, bench.connection.heldBytes)
+            limit = max(limit, bench.connection.heldBytes)
             bench.open(1, 20_000)
             bench.work()
         }
         #expect(try bench.received[1] == bench.expected())
         #expect(bench.trailers[1] == Self.ok && snapshot() == nil)
-        #expect(most <= 300 * 16, "where the rows are, and none of them")
+        #expect(limit <= 300 * 16, "where the rows are, and none of them")
     }
 
     @Test("A client that takes nothing holds up no other, and is read for no more")

@@ -157,7 +157,7 @@ extension EndToEnd {
         }
 
         @Test("Only a controller's certificate opens an agent, and only its token a machine", .timeLimit(.minutes(5)))
-        func doors() async throws {
+        func listenAddresses() async throws {
             try await Site.play(machines: ["a"]) { site in
                 let address = "https://\(site.machines.address(of: "a")):7302/"
                 let nobody = try await Command.run("/usr/bin/curl", ["-sk", "--max-time", "3", "-d", "x", address])

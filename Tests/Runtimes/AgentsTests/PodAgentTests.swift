@@ -124,8 +124,8 @@ struct PodAgentTests {
             try await pod.awaits("/metrics", status: 503)
             try await pod.awaits("/version", status: 404)
             let place = try await link.provision("orders-1", of: cluster, security: nil)
-            #expect(place.clientURL == "http://localhost:\(pod.doors.client)")
-            #expect(place.peerURL == "http://localhost:\(pod.doors.peer)")
+            #expect(place.clientURL == "http://localhost:\(pod.listenAddresses.client)")
+            #expect(place.peerURL == "http://localhost:\(pod.listenAddresses.peer)")
             #expect(place.dataDirectory == "orders-1:\(directory.path)/data/clusters/default.orders/orders-1/data")
             let tuning = MemberTuning(
                 quota: 1 << 30, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1), snapshotCount: 10_000)
@@ -146,7 +146,7 @@ struct PodAgentTests {
             "\(other)/orders-1/place.json", with: Array(record.replacing("\"u\"", with: "\"former\"").utf8))
         let log = directory.read("data/clusters/default.orders/orders-1/etcd.log")
         #expect(log.contains("\"msg\":\"ending\""), "it ended in order")
-        #expect(Loopback.get("/readyz", port: pod.doors.health) == nil)
+        #expect(Loopback.get("/readyz", port: pod.listenAddresses.health) == nil)
         try await pod.run {
             try await pod.awaits("/readyz")
             let members = try await link.members(of: cluster, acts: true)
@@ -159,21 +159,21 @@ struct PodAgentTests {
 /// Agents one after the other on the disk of one pod, in this process, with ports that were free.
 private struct TestPod {
     var configuration: Agent.Configuration
-    let doors: MemberDoors
+    let listenAddresses: ListenAddresses
     let probes: Int
     private let runtime: ProcessRuntime
 
     init(directory: String, secret: AgentIdentity) throws {
         let ports = try Loopback.freePorts(5)
-        var doors = MemberDoors(address: "127.0.0.1")
-        (doors.client, doors.peer, doors.health) = (ports[0], ports[1], ports[2])
+        var listenAddresses = ListenAddresses(address: "127.0.0.1")
+        (listenAddresses.client, listenAddresses.peer, listenAddresses.health) = (ports[0], ports[1], ports[2])
         self.configuration = Agent.Configuration(directory: directory, host: "localhost", port: ports[3], version: "1")
-        var pod = Agent.Pod(identity: secret, doors: doors)
+        var pod = Agent.Pod(identity: secret, listenAddresses: listenAddresses)
         (pod.probePort, pod.clusterUID) = (ports[4], "u")
         self.configuration.pod = pod
         var settings = ProcessRuntime.Settings()
-        (settings.doors, settings.nativeProgram) = (doors, QuorateBinary.path)
-        (self.doors, self.probes) = (doors, ports[4])
+        (settings.listenAddresses, settings.nativeProgram) = (listenAddresses, QuorateBinary.path)
+        (self.listenAddresses, self.probes) = (listenAddresses, ports[4])
         self.runtime = ProcessRuntime(disk: RealDisk(), clock: SystemClock(), settings: settings)
     }
 

@@ -7,12 +7,12 @@ internal import Testing
 
 @Suite("A member in a pod", .timeLimit(.minutes(5)))
 struct MemberDoorsTests {
-    private static func arguments(_ place: MemberLocation, _ security: MemberSecurity?, at doors: MemberDoors?) -> [String] {
+    private static func arguments(_ place: MemberLocation, _ security: MemberSecurity?, at listenAddresses: ListenAddresses?) -> [String] {
         var options = options([place])
         options.security = security
         return etcdArguments(
             place, options, EngineProgram(type: .etcd, path: "/x", version: "3.5.21"), in: MemberDirectory(path: "/a"),
-            at: doors)
+            at: listenAddresses)
     }
 
     private static func value(_ flag: String, _ arguments: [String]) -> String? {
@@ -27,7 +27,7 @@ struct MemberDoorsTests {
         let files = MemberSecurity.Files.issued(trust: "t")
         let security = MemberSecurity(clients: .either, servesPeers: true, clientFiles: files, peerFiles: files)
         for (address, listening) in [("0.0.0.0", "0.0.0.0"), ("::", "[::]")] {
-            let arguments = Self.arguments(place, security, at: MemberDoors(address: address))
+            let arguments = Self.arguments(place, security, at: ListenAddresses(address: address))
             #expect(
                 Self.value("listen-client-urls", arguments) == "http://\(listening):2379,https://\(listening):2379")
             #expect(
@@ -57,13 +57,13 @@ struct MemberDoorsTests {
             ),
         ])
     func address(_ interfaces: String, _ expected: String) {
-        #expect(MemberDoors.everyAddress(interfaces: interfaces) == expected)
+        #expect(ListenAddresses.everyAddress(interfaces: interfaces) == expected)
     }
 
     @Test("It has the ports of its pod, and no reservations are made")
     func ports() async throws {
         try await Machine.run { machine in
-            let runtime = machine.runtime { $0.doors = MemberDoors(address: "127.0.0.1") }
+            let runtime = machine.runtime { $0.listenAddresses = ListenAddresses(address: "127.0.0.1") }
             var cluster = machine.cluster("c")
             cluster.host = "a.c.default.svc"
             let place = try await runtime.provision("a", of: cluster)

@@ -48,7 +48,7 @@ public struct MutationTally: Sendable {
     public var problems: [String] = []
 
     /// Only guards against a hang: a verdict takes milliseconds.
-    public static let patience = Duration.seconds(60)
+    public static let timeout = Duration.seconds(60)
 
     public init(target: String, seed: UInt64) {
         (self.target, self.seed) = (target, seed)
@@ -105,7 +105,7 @@ extension MutationTarget {
                     "\(Self.name), seed \(seed), made from \(shape), specimen \(index), \(mutation)"
                 }
                 tally.add(verdict, place())
-                if time > MutationTally.patience {
+                if time > MutationTally.timeout {
                     tally.hangs += 1
                     tally.note("\(place()): took \(time)")
                 }

@@ -130,7 +130,7 @@ final class S3Client: Sendable {
             method: request.method, url: "\(address.scheme)://\(address.host)\(path)" + (query.isEmpty ? "" : "?\(query)"),
             headers: headers, body: request.body, authorities: authorities,
             // An error has a few hundred bytes, whatever was asked for.
-            mostBytes: max(request.mostBytes, 65_536),
+            maxBytes: max(request.maxBytes, 65_536),
             limit: (request.isLong ? self.limits.long : self.limits.short) + pace.time(for: request.carries))
         let begun = self.clock.uptime()
         do {

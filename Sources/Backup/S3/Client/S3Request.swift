@@ -14,7 +14,7 @@ struct S3Request: Sendable {
     /// The root element of the answer, where that is XML.
     var root: String?
     /// The most bytes that a good answer has.
-    var mostBytes = 16 << 20
+    var maxBytes = 16 << 20
     /// How many bytes of a file a good answer has.
     var brings = 0
     /// Whether the store has much to do for it.

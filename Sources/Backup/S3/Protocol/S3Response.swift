@@ -72,8 +72,8 @@ struct S3Response: Sendable {
     }
 
     /// Words from outside, for a message of one line.
-    private static func line(_ text: String, _ most: Int) -> String {
-        String(text.unicodeScalars.map { $0.value < 32 || $0.value == 127 ? " " : Character($0) }.prefix(most))
+    private static func line(_ text: String, _ limit: Int) -> String {
+        String(text.unicodeScalars.map { $0.value < 32 || $0.value == 127 ? " " : Character($0) }.prefix(limit))
     }
 }
 

@@ -15,7 +15,7 @@ struct XMLElement: Sendable, Hashable {
 /// Parses the XML of S3 responses: elements and text. It skips attributes, and refuses entity definitions and everything else.
 struct XMLReader {
     private static let deepest = 16
-    private static let mostElements = 100_000
+    private static let maxElements = 100_000
 
     private var rest: ArraySlice<UInt8>
     private var count = 0
@@ -32,7 +32,7 @@ struct XMLReader {
     /// What follows a `<` that begins an element.
     private mutating func element(depth: Int) -> XMLElement? {
         self.count += 1
-        guard depth <= Self.deepest, self.count <= Self.mostElements, let tag = self.name() else { return nil }
+        guard depth <= Self.deepest, self.count <= Self.maxElements, let tag = self.name() else { return nil }
         var element = XMLElement(name: tag.split(separator: ":").last.map(String.init) ?? tag)
         guard let isEmpty = self.restOfTag() else { return nil }
         if isEmpty { return element }

@@ -27,7 +27,7 @@ actor ArchiveSender {
     }
 
     /// How long an archive that can go on without the bucket waits for its first answer.
-    private static let patience: Duration = .seconds(5)
+    private static let timeout: Duration = .seconds(5)
 
     private let route: LogArchives.Source.Route
     private let bucket: BackupLocation
@@ -101,7 +101,7 @@ actor ArchiveSender {
 
     private nonisolated func isAnswered(_ clock: any WallClock) async -> Bool {
         let isAnswered = Mutex(false)
-        await within(Self.patience, clock) {
+        await within(Self.timeout, clock) {
             let response = await self.look()
             isAnswered.withLock { $0 = response }
         }
@@ -149,7 +149,7 @@ actor ArchiveSender {
     private func opened() throws(ArchiveError) -> ArchiveMirror {
         if let mirror { return mirror }
         var settings = ArchiveMirror.Settings()
-        settings.lag = self.route.patience ?? settings.lag
+        settings.lag = self.route.timeout ?? settings.lag
         let files = try self.files()
         let mirror = ArchiveMirror(
             spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk, settings: settings)

@@ -21,7 +21,7 @@ public final class LogArchives: Sendable {
     private let threads = Mutex<[[String]: WorkerThread]>([:])
 
     /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
-    private static let patience: Duration = .milliseconds(250)
+    private static let timeout: Duration = .milliseconds(250)
 
     private struct State {
         var leads = false
@@ -82,15 +82,15 @@ public final class LogArchives: Sendable {
             var root: String
             var bucket: BackupLocation?
             /// For how long an entry may wait to be sent.
-            var patience: Duration?
+            var timeout: Duration?
             var writer: StoreWriter?
         }
 
         var route: Route {
             // The rest is for the way there, and for the store's answer.
-            let patience = min(self.maxLag * 3 / 5, .seconds(60))
+            let timeout = min(self.maxLag * 3 / 5, .seconds(60))
             return Route(
-                cluster: self.cluster, root: self.root, bucket: self.bucket, patience: self.bucket == nil ? nil : patience,
+                cluster: self.cluster, root: self.root, bucket: self.bucket, timeout: self.bucket == nil ? nil : timeout,
                 writer: self.writer)
         }
     }
@@ -198,7 +198,7 @@ public final class LogArchives: Sendable {
             return state.followed[key]
         }
         guard let following else { return nil }
-        return await following.latest.refresh(within: Self.patience, self.clock) { [follower = following.follower] in
+        return await following.latest.refresh(within: Self.timeout, self.clock) { [follower = following.follower] in
             await follower.redirect(to: source)
         }
     }

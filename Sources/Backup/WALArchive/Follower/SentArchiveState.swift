@@ -5,7 +5,7 @@ internal import Platform
 struct SentArchiveState: Sendable {
     /// A failure that lasts as long is told, though no entry waits. Stores that do not answer come back by themselves, as a
     /// rule.
-    private static let patience: Duration = .seconds(60)
+    private static let timeout: Duration = .seconds(60)
     /// Two conflicts within this time are no change of controllers any more.
     private static let conflictMemory: Duration = .seconds(600)
 
@@ -141,14 +141,14 @@ struct SentArchiveState: Sendable {
         }
         guard let failure else { return nil }
         if failure.isOfRetention {
-            guard now - failure.since >= Self.patience else { return nil }
+            guard now - failure.since >= Self.timeout else { return nil }
             return "\(failure.message). The log is still archived, but old segments are not removed"
         }
         guard local != nil else {
             return "\(failure.message). The log is archived once \(self.bucket) answers: it may have the beginning"
         }
         let isLate = lacksSince.map { now - $0 > maxLag } ?? false
-        guard isLate || now - failure.since >= Self.patience else { return nil }
+        guard isLate || now - failure.since >= Self.timeout else { return nil }
         let since = min(lacksSince ?? failure.since, failure.since)
         return "\(failure.message). The log goes on being archived on this machine, in \(self.spool); nothing has arrived in "
             + "\(self.bucket) since \(since)"

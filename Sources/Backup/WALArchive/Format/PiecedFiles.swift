@@ -24,7 +24,7 @@ public struct PiecedSegment: Sendable {
 /// read once while one segment grows.
 public final class PiecedFiles: BackupFiles {
     /// How many segments are remembered.
-    private static let mostChains = 128
+    private static let maxChains = 128
     /// How often pieces that vanish while they are read are looked for again.
     private static let attempts = 3
 
@@ -223,7 +223,7 @@ public final class PiecedFiles: BackupFiles {
             chains.removeAll { $0.segment == chain.segment }
             if chain.hasBytes { for index in chains.indices { chains[index].dropBytes() } }
             chains.append(chain)
-            if chains.count > Self.mostChains { chains.removeFirst() }
+            if chains.count > Self.maxChains { chains.removeFirst() }
         }
     }
 

@@ -60,7 +60,7 @@ public final class ArchiveMirror {
     /// How many bytes of closed segments one call sends. More may wait when a bucket is new, or was away for long.
     private static let budget: Int64 = 64 << 20
     /// After so long without a piece the bucket is looked at before the next: others may have written since, and removed it.
-    private static let patience: Duration = .seconds(600)
+    private static let timeout: Duration = .seconds(600)
 
     let spool: ArchiveRoot
     let files: PiecedFiles
@@ -257,7 +257,7 @@ public final class ArchiveMirror {
     private func archive(_ location: ArchiveLocation, _ now: Timestamp, mustBeFresh: Bool = false) throws -> SentArchive {
         if let archive = self.archives[location] {
             // A clock that was set back says nothing about the time that has passed.
-            let isFresh = now >= archive.usedAt && now - archive.usedAt <= Self.patience
+            let isFresh = now >= archive.usedAt && now - archive.usedAt <= Self.timeout
             if isFresh || !mustBeFresh { return archive }
             self.archives[location] = nil
         }

@@ -27,7 +27,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     private let place: RPCConnection.Place
     private let client: ConnectedClient
     private let streamsBody: @Sendable (Substring) -> Bool
-    private let presence: Presence
+    private let activity: ConnectionActivity
     private var context: ChannelHandlerContext?
     private var phase = Phase.receiving
     /// Of the latest request.
@@ -41,7 +41,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     /// Writes the body of the answer, where that is a stream.
     private var stream: Task<Void, Never>?
     /// Of the client, while a request of its is answered.
-    private var departure: Departure?
+    private var departure: ClientDisconnect?
     /// Told when the client has read enough to be sent more.
     private var waiting: [HTTP1Writer.Continuation] = []
     /// All of the answer is written but its end.
@@ -57,7 +57,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
 
     init(
         _ handler: @escaping HTTP1Handler, configuration: HTTPServerConfiguration, connections: LoopConnections,
-        gate: LoopGate, place: RPCConnection.Place, client: ConnectedClient, presence: Presence
+        gate: LoopGate, place: RPCConnection.Place, client: ConnectedClient, activity: ConnectionActivity
     ) {
         self.handler = handler
         self.limits = configuration.limits
@@ -66,7 +66,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.gate = gate
         self.place = place
         self.client = client
-        self.presence = presence
+        self.activity = activity
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -91,7 +91,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if let wanted = event as? RoomWanted { return self.isInUse(.now()) ? wanted.stays() : self.close() }
+        if let wanted = event as? CloseIfIdle { return self.isInUse(.now()) ? wanted.stays() : self.close() }
         // The client sends no more. What it has asked is still answered, and a stream is ended.
         if event as? ChannelEvent == .inputClosed {
             self.departure?.happen()
@@ -139,7 +139,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.phase = .asked
         self.body = []
         self.departure = request.departure
-        self.presence.isUsed()
+        self.activity.isUsed()
         let (channel, gate) = (NIOLoopBound(self, eventLoop: context.eventLoop), self.gate)
         self.handler(request) { response in
             // Never at once: the end of an answer lets the next request in, and thousands may have come in one go.
@@ -249,7 +249,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         self.departure = nil
         self.silentSince = .now()
         self.phase = self.isLast || self.isDraining ? .ended : .idle
-        self.presence.isIdle(since: self.silentSince)
+        self.activity.isIdle(since: self.silentSince)
         let sent = context.eventLoop.makePromise(of: Void.self)
         if self.phase == .ended { sent.futureResult.assumeIsolated().whenComplete { _ in self.close() } }
         context.writeAndFlush(self.wrapOutboundOut(.end(nil)), promise: sent)
@@ -286,7 +286,7 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
             self.untaken = untaken
             self.silentSince = now
         }
-        if self.isInUse(now) { self.presence.isUsed() } else { self.presence.isIdle(since: self.silentSince) }
+        if self.isInUse(now) { self.activity.isUsed() } else { self.activity.isIdle(since: self.silentSince) }
         // Where nothing waits for the client, it waits for us.
         if self.phase == .asked || self.phase == .answering, untaken == 0 { return }
         // In the midst of a request a client may be less slow than between them.

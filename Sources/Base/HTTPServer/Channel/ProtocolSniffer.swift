@@ -55,7 +55,7 @@ final class ProtocolSniffer: ChannelInboundHandler, RemovableChannelHandler, Loo
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is RoomWanted { return self.close() }
+        if event is CloseIfIdle { return self.close() }
         context.fireUserInboundEventTriggered(event)
     }
 

@@ -14,7 +14,7 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
     private var rpc: RPCConnection
     private let connections: LoopConnections
     private let place: RPCConnection.Place
-    private let presence: Presence
+    private let activity: ConnectionActivity
     private var context: ChannelHandlerContext?
     private var isFlushing = false
     private var hasAnswers = false
@@ -23,11 +23,11 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
     /// When to close, once our side has ended: the client gets our last words, and ends its side.
     private var closesAt: NIODeadline?
 
-    init(_ rpc: RPCConnection, connections: LoopConnections, presence: Presence) {
+    init(_ rpc: RPCConnection, connections: LoopConnections, activity: ConnectionActivity) {
         self.rpc = rpc
         self.connections = connections
         self.place = rpc.place
-        self.presence = presence
+        self.activity = activity
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -46,7 +46,7 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
         let (lastStream, now) = (self.rpc.http2.lastStream, NIODeadline.now())
         self.rpc.received(bytes, at: now)
         // A tick sees only open streams, and most calls end before the next one. So a new call resets the idle time.
-        if self.rpc.http2.lastStream != lastStream, self.presence.idleSince != nil { self.presence.isIdle(since: now) }
+        if self.rpc.http2.lastStream != lastStream, self.activity.idleSince != nil { self.activity.isIdle(since: now) }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
@@ -79,7 +79,7 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        guard let wanted = event as? RoomWanted else { return context.fireUserInboundEventTriggered(event) }
+        guard let wanted = event as? CloseIfIdle else { return context.fireUserInboundEventTriggered(event) }
         guard self.rpc.http2.streams.count == 0 else { return wanted.stays() }
         // The client knows by it that a call which is on its way can be sent again.
         self.rpc.http2.fail(HTTP2Error(.noError, "room for other connections"))
@@ -131,9 +131,9 @@ final class RPCHandler: ChannelDuplexHandler, LoopConnection {
             return
         }
         if self.rpc.http2.streams.count > 0 {
-            self.presence.isUsed()
-        } else if self.presence.idleSince == nil {
-            self.presence.isIdle(since: now)
+            self.activity.isUsed()
+        } else if self.activity.idleSince == nil {
+            self.activity.isIdle(since: now)
         }
         self.rpc.tick(now)
         self.flush()

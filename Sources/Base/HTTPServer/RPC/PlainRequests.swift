@@ -26,7 +26,7 @@ struct PlainRequest {
     /// Writes the body of the answer, where that is a stream.
     var writer: Task<Void, Never>?
     /// Of the client, once the handler has the request.
-    var departure: Departure?
+    var departure: ClientDisconnect?
     /// Told when the client has read enough to be sent more.
     var waiting: [HTTP1Writer.Continuation] = []
 

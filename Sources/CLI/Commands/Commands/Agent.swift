@@ -141,7 +141,7 @@ struct AgentCommand: AsyncParsableCommand {
             members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
             members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
             members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
-            members.doors = configuration.pod?.doors
+            members.listenAddresses = configuration.pod?.listenAddresses
             let news = ServiceNews(.own, servers: 1) { log.warning("\($0)") }
             let agent = try Agent(
                 configuration, identity: identity, runtime: ProcessRuntime(disk: disk, clock: clock, settings: members),
@@ -149,7 +149,7 @@ struct AgentCommand: AsyncParsableCommand {
             do {
                 try await ServiceGroup(services: [agent, news], gracefulShutdownSignals: [.sigterm, .sigint], logger: log).run()
             } catch let error as IOError {
-                let address = HostAndPort(host: configuration.pod?.doors.address ?? host, port: self.port)
+                let address = HostAndPort(host: configuration.pod?.listenAddresses.address ?? host, port: self.port)
                 throw CommandError(.failed, Self.cannotListen(on: "\(address)", error.errnoCode))
             }
         } catch let error as RuntimeError {
@@ -161,10 +161,10 @@ struct AgentCommand: AsyncParsableCommand {
     private func pod(_ disk: any Disk) -> Agent.Pod? {
         guard let identity = self.identity else { return nil }
         let interfaces = (try? disk.contents(of: "/proc/net/if_inet6")) ?? []
-        let everywhere = MemberDoors.everyAddress(interfaces: String(decoding: interfaces, as: UTF8.self))
+        let everywhere = ListenAddresses.everyAddress(interfaces: String(decoding: interfaces, as: UTF8.self))
         let listen = self.listen.map { HostAndPort(host: $0, port: self.port).host } ?? everywhere
         var pod = Agent.Pod(
-            identity: AgentIdentity(directory: absolutePath(identity)), doors: MemberDoors(address: listen))
+            identity: AgentIdentity(directory: absolutePath(identity)), listenAddresses: ListenAddresses(address: listen))
         pod.onlyReads = self.onlyRead
         pod.output = { Terminal.write(String(decoding: $0, as: UTF8.self), to: STDOUT_FILENO) }
         pod.clusterUID = self.clusterUID

@@ -18,11 +18,11 @@ struct Pause: ControllerCommand {
 
     @OptionGroup var server: ServerOptions
 
-    private static let patience: Duration = .seconds(30)
+    private static let timeout: Duration = .seconds(30)
 
     func run(in context: Context) async throws {
         var cluster = try await context.client.patch(EtcdCluster.self, self.name, #"{"spec":{"paused":true}}"#)
-        let deadline = context.clock.uptime() + Self.patience
+        let deadline = context.clock.uptime() + Self.timeout
         var progress = Progress(context: context, title: cluster.reference)
         // Once the controller has seen this spec it begins nothing more.
         while cluster.status.observedGeneration < cluster.metadata.generation {

@@ -45,7 +45,7 @@ struct Release: ControllerCommand {
     @OptionGroup var server: ServerOptions
 
     /// How long the controller may take to forget a cluster with nothing under way.
-    private static let patience: Duration = .seconds(60)
+    private static let timeout: Duration = .seconds(60)
 
     func validate() throws {
         guard !self.approve || !self.unitsOnly else {
@@ -116,7 +116,7 @@ struct Release: ControllerCommand {
         let annotation = ReleaseRequest.annotation
         let order = #"{"metadata":{"annotations":{"\#(annotation)":"\#(cluster.metadata.uid)"}}}"#
         _ = try await context.client.patch(EtcdCluster.self, self.name, order)
-        let deadline = context.clock.uptime() + Self.patience
+        let deadline = context.clock.uptime() + Self.timeout
         var progress = Progress(context: context, title: cluster.reference)
         while let seen = try await self.look(for: cluster, in: context) {
             let obstacle = seen.status.blocked.first { $0.action == "Release" }

@@ -105,7 +105,7 @@ struct Restore: ControllerCommand {
     }
 
     /// How long the command waits for the controller's proposal.
-    private static let patience: Duration = .seconds(120)
+    private static let timeout: Duration = .seconds(120)
 
     func run(in context: Context) async throws {
         if self.keys.isGiven {
@@ -260,7 +260,7 @@ struct Restore: ControllerCommand {
             case .awaitingApproval where seen.status.report != nil: return seen
             default: progress.show(seen.status.phase.rawValue, seen.status.message)
             }
-            guard context.clock.uptime() - start < Self.patience else {
+            guard context.clock.uptime() - start < Self.timeout else {
                 throw CommandError(
                     .failed,
                     "the snapshot is not read yet; look again with:  quorate describe er \(restore.metadata.name)"

@@ -29,7 +29,7 @@ enum Controller {
         let log = self.logger(options, isLive: isLive, clock: clock)
         let connector = GRPCConnector()
         let home = try await self.kubernetes(options, disk, clock, log)
-        let doors = try self.doors(options, home?.consoleKey, disk, log)
+        let listeners = try self.listeners(options, home?.consoleKey, disk, log)
         let memory = try await self.memory(options, home, connector, clock, log)
         let registry = MetricsRegistry()
         let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
@@ -51,17 +51,17 @@ enum Controller {
             zones: { Zones(disk: disk).rules($0) }, metrics: ControllerMetrics(registry), log: log)
         let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
         let drills = DrillSchedules(
-            server: doors.inner, logDirectory: options.dataDirectory, workingDirectory: options.baseDirectory, clock: clock,
+            server: listeners.inner, logDirectory: options.dataDirectory, workingDirectory: options.baseDirectory, clock: clock,
             zones: { Zones(disk: disk).rules($0) }, log: log)
         let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
-        let news = ServiceNews(.own, servers: doors.all.count + others) { log.warning("\($0)") }
-        var services: [any Service] = doors.all.map { door in
+        let news = ServiceNews(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
+        var services: [any Service] = listeners.all.map { listener in
             ConsoleServer(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(ObjectReader(memory.client), observer, files, clock, disk, options, archives: everywhere),
                 authorities: authorities, undeleter: executor,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
-                listen: door.address, security: door.security, key: door.key, version: Version.number,
+                listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
                 joinCommand: self.joinCommand(options, machines), disk: members, logger: log,
                 onRunning: { _ in news.serverRuns() })
         }
@@ -82,7 +82,7 @@ enum Controller {
                         await pods
                     }
                     await tended
-                    await archives.end(sendingFor: self.patienceWithBuckets)
+                    await archives.end(sendingFor: self.archiveFlushTimeout)
                 }
             })
         services.append(UntilShutdown { await memory.client.look() })
@@ -99,7 +99,7 @@ enum Controller {
 
     /// For how long the rest of archives is sent at the end: what a pod has not sent is gone with it. Who was deposed leaves
     /// that to who leads now.
-    private static var patienceWithBuckets: Duration { Task.isShuttingDownGracefully ? .seconds(10) : .zero }
+    private static var archiveFlushTimeout: Duration { Task.isShuttingDownGracefully ? .seconds(10) : .zero }
 
     private static func run(
         _ services: [any Service], _ log: Logger, end: @Sendable () async -> Void
@@ -210,21 +210,21 @@ enum Controller {
         return servers
     }
 
-    private struct Doors {
+    private struct Listeners {
         var all: [(address: ListenAddress, security: ServerSecurity?, key: String?)]
         /// The one for processes that the controller starts, as `--server` takes it.
         var inner: String
     }
 
     /// Where clients must show a certificate or a key, there is a socket too, for its owner and the controller's processes.
-    private static func doors(
+    private static func listeners(
         _ options: RunOptions, _ key: ConsoleKey?, _ disk: RealDisk, _ log: Logger
-    ) throws(CommandError) -> Doors {
+    ) throws(CommandError) -> Listeners {
         guard options.listenFiles != nil || key != nil else {
             let all: [(ListenAddress, ServerSecurity?, String?)] = [(options.listen, nil, nil)]
-            guard case .tcp = options.listen else { return Doors(all: all, inner: "\(options.listen)") }
+            guard case .tcp = options.listen else { return Listeners(all: all, inner: "\(options.listen)") }
             // With its scheme: certificates that the environment names are for other controllers.
-            return Doors(all: all, inner: "http://\(options.listen)")
+            return Listeners(all: all, inner: "http://\(options.listen)")
         }
         do {
             let security = try options.listenFiles.map { files in
@@ -233,7 +233,7 @@ enum Controller {
             let directory = absolutePath(options.dataDirectory)
             try disk.makeDirectory(directory)
             let socket = try ListenAddress("unix:\(directory)/quorate.sock")
-            return Doors(all: [(options.listen, security, key?.text), (socket, nil, nil)], inner: "\(socket)")
+            return Listeners(all: [(options.listen, security, key?.text), (socket, nil, nil)], inner: "\(socket)")
         } catch {
             throw CommandError(.usage, "\(error)")
         }

@@ -29,7 +29,7 @@ struct HTTPS3Transport: S3Transport {
                 url: call.url, method: HTTPMethod(rawValue: call.method),
                 headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: call.body.map(Self.stream),
                 tlsConfiguration: tls)
-            let reader = ResponseAccumulator(request: request, maxBodySize: call.mostBytes)
+            let reader = ResponseAccumulator(request: request, maxBodySize: call.maxBytes)
             let deadline = NIODeadline.now() + TimeAmount(call.limit)
             let response = try Self.http.execute(request: request, delegate: reader, deadline: deadline).wait()
             let headers = response.headers.map { ($0.name.lowercased(), $0.value) }

@@ -36,9 +36,9 @@ struct ServiceManager: Sendable {
     private static func send(_ text: String, to socket: String) -> String? {
         var name = Array(socket.utf8)
         var address = sockaddr_un()
-        let room = MemoryLayout.size(ofValue: address.sun_path)
-        guard name[0] == UInt8(ascii: "/") || name[0] == UInt8(ascii: "@"), name.count < room else {
-            return "expected an absolute path, or @ and a name, of at most \(room - 1) bytes"
+        let capacity = MemoryLayout.size(ofValue: address.sun_path)
+        guard name[0] == UInt8(ascii: "/") || name[0] == UInt8(ascii: "@"), name.count < capacity else {
+            return "expected an absolute path, or @ and a name, of at most \(capacity - 1) bytes"
         }
         if name[0] == UInt8(ascii: "@") { name[0] = 0 }
         address.sun_family = sa_family_t(AF_UNIX)

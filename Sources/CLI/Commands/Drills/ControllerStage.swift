@@ -18,7 +18,7 @@ struct ControllerStage: DrillStage {
     let directory: DrillDirectory?
 
     /// How long the controller may be out of reach before the drill is given up.
-    private static let patience: Duration = .seconds(20)
+    private static let timeout: Duration = .seconds(20)
     private static let longestRestore: Duration = .seconds(900)
 
     var connector: any EtcdConnector { self.members }
@@ -30,7 +30,7 @@ struct ControllerStage: DrillStage {
                 let cluster = try await self.client.get(EtcdCluster.self, self.name)
                 try await self.members.prepare(for: cluster, self.client, now: self.clock.now())
                 return cluster
-            } catch is CommandError where self.clock.uptime() - start < Self.patience {
+            } catch is CommandError where self.clock.uptime() - start < Self.timeout {
                 // A machine that is busy with a drill may keep its controller waiting.
                 try await self.clock.sleep(for: .milliseconds(100))
             }

@@ -15,7 +15,7 @@ struct ReportCollector: Sendable {
 
     /// Who waits for help does not wait for each of the things that hang.
     private let end = ContinuousClock.now + .seconds(110)
-    private static let patience: Duration = .seconds(20)
+    private static let timeout: Duration = .seconds(20)
 
     /// Of each member's log, the last lines, and no more bytes than this.
     static let logLines = 5_000
@@ -78,7 +78,7 @@ struct ReportCollector: Sendable {
     // MARK: Time
 
     private func inTime<Result: Sendable>(_ work: @escaping @Sendable () async throws -> Result) async throws -> Result {
-        try await Self.limited(to: min(Self.patience, ContinuousClock.now.duration(to: self.end)), work)
+        try await Self.limited(to: min(Self.timeout, ContinuousClock.now.duration(to: self.end)), work)
     }
 
     /// Does `work`, and gives it up after so long.

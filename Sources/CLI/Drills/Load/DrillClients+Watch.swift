@@ -7,7 +7,7 @@ internal import Synchronization
 
 extension DrillClients {
     /// How long a cluster may take, when the load is over, to tell what it holds, and watches to tell the last of it.
-    private static let patience = Duration.seconds(10)
+    private static let finalReadTimeout = Duration.seconds(10)
     private static let pause = Duration.milliseconds(20)
 
     /// Follows the prefix until the task is cancelled: after a break from the next revision on, and where that is compacted,
@@ -73,7 +73,7 @@ extension DrillClients {
 
     /// Nil when the cluster does not answer.
     private func remaining(at endpoints: [String]) async throws -> RemainingKeys? {
-        let deadline = self.elapsed + Self.patience
+        let deadline = self.elapsed + Self.finalReadTimeout
         let connection = self.connector.connect(to: endpoints, timeout: .seconds(5))
         while self.elapsed < deadline {
             do throws(EtcdError) { return try await self.remaining(connection) } catch {
@@ -100,7 +100,7 @@ extension DrillClients {
 
     /// Gives each watch the time to tell all that was written.
     private func completeWatches(to revision: Int64) async {
-        let deadline = self.elapsed + Self.patience
+        let deadline = self.elapsed + Self.finalReadTimeout
         await withTaskGroup(of: Void.self) { group in
             for watcher in 0..<Self.watchers { group.addTask { await self.watch(watcher) } }
             while self.elapsed < deadline, !Task.isCancelled {

@@ -27,7 +27,7 @@ extension DrillStep {
     private func approveRestore() async throws {
         let start = self.clients.elapsed
         while self.cluster.status.phase != .quorumLost {
-            guard self.clients.elapsed - start < self.patience else { return }
+            guard self.clients.elapsed - start < self.timeout else { return }
             try await self.clock.sleep(for: .milliseconds(50))
         }
         guard self.cluster.spec.recovery.quorumLossMode != .automatic else { return }

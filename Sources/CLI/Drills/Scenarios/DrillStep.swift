@@ -13,7 +13,7 @@ struct DrillStep: Sendable {
     /// The drill's own keys begin with it.
     let prefix: String
     /// How long the cluster may take to recover before the drill gives up.
-    let patience: Duration
+    let timeout: Duration
     let isCopy: Bool
 
     /// What a scenario did.
@@ -65,7 +65,7 @@ struct DrillStep: Sendable {
     ) async throws -> (start: Duration, recovery: Duration?) {
         let start = self.journal.mark(kind, text)
         try await disturbance()
-        while self.clients.elapsed - start < self.patience {
+        while self.clients.elapsed - start < self.timeout {
             let cluster = self.cluster
             if cluster.isSettled, await isDone(cluster) {
                 let recovery = self.clients.elapsed - start

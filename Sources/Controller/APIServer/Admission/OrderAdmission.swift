@@ -22,7 +22,7 @@ extension ObjectReader {
                     "\(restore.metadata.name) is over: \(restore.status.message) It cannot be approved any more.")
             }
             try await self.checkCluster(restore.spec.clusterRef, of: restore, for: "a restore", again: "quorate restore")
-            if before != nil { restore.status.expires = now + OneTimeRequests.patience }
+            if before != nil { restore.status.expires = now + OneTimeRequests.timeout }
             return restore as? Object ?? new
         case let drill as EtcdDrill where (old as? EtcdDrill)?.spec.clusterRef != drill.spec.clusterRef:
             _ = try await self.cluster(drill.spec.clusterRef, of: drill)

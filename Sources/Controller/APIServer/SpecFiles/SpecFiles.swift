@@ -28,7 +28,7 @@ public actor SpecFiles {
     static let interval: Duration = .milliseconds(500)
     static let reviewInterval: Duration = .seconds(10)
     /// How long ``catchUp()`` waits for a file that goes on changing.
-    private static let patience: Duration = .seconds(5)
+    private static let timeout: Duration = .seconds(5)
     /// Records of objects that neither exist nor stand in a file are kept up to this number.
     static let orphanLimit = 1000
     private static let attempts = 10
@@ -161,7 +161,7 @@ public actor SpecFiles {
 
     /// Waits until the files that were saved a moment ago are read and followed, as they would be anyway.
     public func catchUp() async {
-        let deadline = self.clock.uptime() + Self.patience
+        let deadline = self.clock.uptime() + Self.timeout
         while self.isFollowing, self.isReading || !self.folder.unread().isEmpty, self.clock.uptime() < deadline {
             guard (try? await self.clock.sleep(for: .milliseconds(50))) != nil else { return }
         }

@@ -154,10 +154,10 @@ struct RestoreBuilder {
         let clusters = Dictionary(grouping: try self.survivors(directories, of: "")) {
             LogIdentity.clusterID(ofData: $0, self.disk) ?? ""
         }
-        guard let most = clusters.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }) else {
+        guard let limit = clusters.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }) else {
             throw RecoveryError(.notFound, "", "no member's data is in \(directories.joined(separator: ", ")) any more")
         }
-        return most.value
+        return limit.value
     }
 }
 

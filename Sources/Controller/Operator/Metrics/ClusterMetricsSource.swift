@@ -22,7 +22,7 @@ final class ClusterMetricsSource: Sendable {
     }
 
     /// Figures that are older say nothing of now. Members are asked every 15 seconds.
-    static let patience: Duration = .seconds(120)
+    static let timeout: Duration = .seconds(120)
 
     private let clock: any WallClock
     private let seen = Mutex<[Name: Observation]>([:])
@@ -58,7 +58,7 @@ final class ClusterMetricsSource: Sendable {
         let members = seen.values.flatMap { observation in
             (observation.cluster?.status.members ?? []).compactMap { member -> MeasuredMember? in
                 guard let cluster = observation.cluster, let metrics = observation.metrics[member.name],
-                    now - metrics.time <= Self.patience
+                    now - metrics.time <= Self.timeout
                 else { return nil }
                 return MeasuredMember(name: member.name, cluster: cluster, metrics: metrics)
             }

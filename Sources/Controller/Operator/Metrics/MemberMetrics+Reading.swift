@@ -16,7 +16,7 @@ extension MemberMetrics {
                 logSyncs.add(sample, Self.logSync)
             } else if sample.name.hasPrefix(Self.backendCommit) {
                 backendCommits.add(sample, Self.backendCommit)
-            } else if let peer = sample.labels["To"], roundTrips[peer] != nil || roundTrips.count < Self.mostPeers {
+            } else if let peer = sample.labels["To"], roundTrips[peer] != nil || roundTrips.count < Self.maxPeers {
                 roundTrips[peer, default: Histogram()].add(sample, Self.roundTrip)
             }
         }
@@ -25,7 +25,7 @@ extension MemberMetrics {
         self.roundTrips = roundTrips.compactMapValues(\.distribution)
     }
 
-    private static let mostPeers = 64
+    private static let maxPeers = 64
     private static let logSync = "etcd_disk_wal_fsync_duration_seconds"
     private static let backendCommit = "etcd_disk_backend_commit_duration_seconds"
     private static let roundTrip = "etcd_network_peer_round_trip_time_seconds"
@@ -50,7 +50,7 @@ extension MemberMetrics {
 
 /// A distribution of which not all lines are read.
 private struct Histogram {
-    private static let mostBuckets = 64
+    private static let maxBuckets = 64
     private var buckets: [Double: Double] = [:]
     private var sum: Double?
     private var count: Double?
@@ -60,7 +60,7 @@ private struct Histogram {
         case "_sum": self.sum = sample.value
         case "_count": self.count = sample.value
         default:
-            guard let bound = sample.labels["le"].flatMap({ Double($0) }), bound > 0, self.buckets.count < Self.mostBuckets
+            guard let bound = sample.labels["le"].flatMap({ Double($0) }), bound > 0, self.buckets.count < Self.maxBuckets
             else { return }
             self.buckets[bound] = sample.value
         }

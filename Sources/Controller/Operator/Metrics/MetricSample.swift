@@ -7,7 +7,7 @@ struct MetricSample: Hashable {
 
     /// Whoever serves a port may answer anything. Longer lines, and lines with more labels, are passed over.
     static let longestLine = 4096
-    static let mostLabels = 16
+    static let maxLabels = 16
 
     /// Gives every line whose metric is wanted. What is no sample is passed over.
     static func read(_ text: [UInt8], of names: Set<String>, _ body: (MetricSample) -> Void) {
@@ -48,7 +48,7 @@ struct MetricSample: Hashable {
             let name = rest.prefix { $0 != UInt8(ascii: "=") && !$0.isBlank }
             rest = rest[name.endIndex...]
             rest.skipBlanks()
-            guard !name.isEmpty, labels.count < Self.mostLabels, rest.skip(UInt8(ascii: "=")) else { return nil }
+            guard !name.isEmpty, labels.count < Self.maxLabels, rest.skip(UInt8(ascii: "=")) else { return nil }
             rest.skipBlanks()
             guard rest.skip(UInt8(ascii: "\"")), let value = Self.quoted(&rest) else { return nil }
             guard labels.updateValue(value, forKey: String(decoding: name, as: UTF8.self)) == nil else { return nil }

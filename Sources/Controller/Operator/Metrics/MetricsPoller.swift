@@ -15,7 +15,7 @@ final class MetricsPoller: Sendable {
     /// How long an answer counts.
     static let interval: Duration = .seconds(15)
     /// How long a member may take to answer.
-    static let patience: Duration = .seconds(5)
+    static let timeout: Duration = .seconds(5)
 
     private struct Seen {
         /// The uptime then.
@@ -90,7 +90,7 @@ final class MetricsPoller: Sendable {
     private func ask(_ read: @escaping @Sendable () async -> [UInt8]?) async -> [UInt8]? {
         let (clock, response) = (self.clock, Task { await read() })
         let alarm = Task {
-            try? await clock.sleep(for: Self.patience)
+            try? await clock.sleep(for: Self.timeout)
             response.cancel()
         }
         defer { alarm.cancel() }

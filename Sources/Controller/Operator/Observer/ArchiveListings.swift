@@ -51,7 +51,7 @@ final class ArchiveListings: Sendable {
             return true
         }
         if isDue {
-            await within(RemoteListings.patience, self.clock) {
+            await within(RemoteListings.timeout, self.clock) {
                 // The spool is left out: the conditions are about what survives the loss of this host.
                 let reader = try? await blocking {
                     var source = places.backupSource(snapshots, current: key.clusterID)

@@ -16,7 +16,7 @@ final class DataWatch: Sendable {
     private static let retryInterval: Duration = .seconds(10)
     private static let retryRest = 10
     /// How long a member may take to answer.
-    static let patience: Duration = .seconds(120)
+    static let timeout: Duration = .seconds(120)
 
     /// A voter, and where to ask it.
     struct Voter: Sendable {
@@ -189,11 +189,11 @@ extension LiveExecutor {
     func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster) {
         let questions = DataWatch.Questions(
             hash: { voter, revision in
-                let connection = self.connect([voter.endpoint], timeout: DataWatch.patience)
+                let connection = self.connect([voter.endpoint], timeout: DataWatch.timeout)
                 return try? await connection.hashKV(HashKVRequest(revision: revision))
             },
             hasKeys: { voter, revision in
-                let connection = self.connect([voter.endpoint], timeout: DataWatch.patience)
+                let connection = self.connect([voter.endpoint], timeout: DataWatch.timeout)
                 let request = RangeRequest(
                     key: [0], rangeEnd: [0], limit: 1, revision: revision, serializable: true, keysOnly: true)
                 return (try? await connection.range(request)).map { !$0.kvs.isEmpty }

@@ -34,10 +34,10 @@ public struct LiveObserver: ClusterObserver {
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
     ) {
         // A person who asks wants to see what is there now, and waits longer for a directory than the controller does.
-        let buckets = RemoteListings(clock, lifetime: .zero, refreshPatience: RemoteListings.patience)
+        let buckets = RemoteListings(clock, lifetime: .zero, refreshTimeout: RemoteListings.timeout)
         self.init(
             runtime: runtime, connector: connector, store: store,
-            listings: { $0.isInBucket ? buckets : RemoteListings(clock, patience: .seconds(5)) },
+            listings: { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) },
             archives: ObservedArchives { await archives.observation(of: $0) },
             authorities: authorities, credentials: Credentials(), clock: clock, clientScans: nil)
     }

@@ -10,7 +10,7 @@ package final class RemoteListings: Sendable {
     typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
 
     /// How long a store may take before that counts as a problem. A look waits so long if it has no usable listing.
-    package static let patience = BackupThreads.responseTimeout
+    package static let timeout = BackupThreads.responseTimeout
     /// How long a bucket's answer counts while this controller changes nothing there. Buckets charge for each request; a
     /// directory is listed at every look.
     static let lifetime: Duration = .seconds(60)
@@ -60,23 +60,23 @@ package final class RemoteListings: Sendable {
 
     private let clock: any WallClock
     private let lifetime: Duration
-    private let patience: Duration
-    private let refreshPatience: Duration
+    private let timeout: Duration
+    private let refreshTimeout: Duration
     private let isBounded: Bool
     private let state = Mutex(State())
 
     /// - Parameters:
     ///   - lifetime: Zero for those who want to see what is there now.
-    ///   - refreshPatience: How long a look waits when it only checks whether the last answer still holds.
+    ///   - refreshTimeout: How long a look waits when it only checks whether the last answer still holds.
     ///   - isBounded: False to wait for every answer, however long it takes.
     init(
-        _ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime, patience: Duration = RemoteListings.patience,
-        refreshPatience: Duration = .milliseconds(250), isBounded: Bool = true
+        _ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime, timeout: Duration = RemoteListings.timeout,
+        refreshTimeout: Duration = .milliseconds(250), isBounded: Bool = true
     ) {
         self.clock = clock
         self.lifetime = lifetime
-        self.patience = patience
-        self.refreshPatience = refreshPatience
+        self.timeout = timeout
+        self.refreshTimeout = refreshTimeout
         self.isBounded = isBounded
     }
 
@@ -98,8 +98,8 @@ package final class RemoteListings: Sendable {
     /// What a cluster has in a store.
     func look(at place: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Listing {
         let key = Key(path: place.path, uid: owner.uid)
-        if let patience = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
-            await self.wait(atMost: patience) {
+        if let timeout = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
+            await self.wait(atMost: timeout) {
                 let response: Result<SnapshotListing, BackupError>
                 do throws(BackupError) { response = .success(try await list()) } catch { response = .failure(error) }
                 self.receive(response, key, owner)
@@ -124,7 +124,7 @@ package final class RemoteListings: Sendable {
             seen.isOut = true
             seen.changes = changes
             state.seen[key] = seen
-            return isRefresh ? self.refreshPatience : self.patience
+            return isRefresh ? self.refreshTimeout : self.timeout
         }
     }
 
@@ -151,7 +151,7 @@ package final class RemoteListings: Sendable {
             seen.isNews = false
             let silence = BackupError(.unavailable, "\(key.path): the store has not answered yet")
             let isUsable = seen.snapshots != nil && seen.listedChanges == seen.changes
-            let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.patience)
+            let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.timeout)
             guard let error = isLate ? seen.error ?? silence : seen.error else {
                 seen.troubledSince = nil
                 return Listing(snapshots: seen.snapshots)

@@ -34,7 +34,7 @@ private struct UndeleteWork: Sendable {
     let tell: @Sendable ([UndeleteNews]) -> Void
 
     /// How long to wait for the archive to have what the cluster has.
-    private static let archivePatience: Duration = .seconds(20)
+    private static let archiveTimeout: Duration = .seconds(20)
     /// Keys that are told at once.
     private static let page = 500
 
@@ -172,7 +172,7 @@ private struct UndeleteWork: Sendable {
             let last = (archive.spool?.position ?? archive.position).index
             guard last < index else { return }
             let gap = "entries \(last + 1) to \(index)"
-            guard self.executor.clock.uptime() - start < Self.archivePatience else {
+            guard self.executor.clock.uptime() - start < Self.archiveTimeout else {
                 let why = archive.failure.map { ": \($0)" } ?? ""
                 return self.tell([.note("the archive still lacks \(gap)\(why); changes in those entries are not known")])
             }
@@ -235,8 +235,8 @@ private struct UndeleteWork: Sendable {
     /// A database that reaches its quota takes no writes from anybody.
     private func checkQuota(_ found: Undeletion, _ status: StatusResponse) throws(ActionError) {
         let quota = status.dbSizeQuota > 0 ? status.dbSizeQuota : self.cluster.spec.storage.quota
-        let room = UndeleteRoom(size: status.dbSize, inUse: status.dbSizeInUse, quota: quota)
-        guard !room.holds(found.missing.map { $0.size + $0.key.count }) else { return }
+        let capacity = QuotaHeadroom(size: status.dbSize, inUse: status.dbSizeInUse, quota: quota)
+        guard !capacity.holds(found.missing.map { $0.size + $0.key.count }) else { return }
         throw Self.refusal(
             "nothing was written: with these keys the database, of \(status.dbSize >> 20) MiB, may reach its quota of "
                 + "\(quota >> 20) MiB, and would then take no writes at all. Raise spec.storage.quota, or bring back fewer "
@@ -294,8 +294,8 @@ extension UndeleteKey {
     }
 }
 
-/// Whether a database has room for more rows before it reaches its quota.
-struct UndeleteRoom: Sendable {
+/// Whether a database can take more rows before it reaches its quota.
+struct QuotaHeadroom: Sendable {
     /// Bytes of the file, and those of them that hold data.
     var size: Int64
     var inUse: Int64

@@ -11,7 +11,7 @@ extension TroubleKind {
             + "lose their leader.",
         read: { history in history.leaderChanges(over: .seconds(900)) },
         judge: { view in
-            guard let worst = view.values.worst, worst.value >= (view.wasTrue ? 2 : TroubleInput.mostElections) else {
+            guard let worst = view.values.worst, worst.value >= (view.wasTrue ? 2 : TroubleInput.maxElections) else {
                 return nil
             }
             // Those tell of the elections that they cause.
@@ -48,7 +48,7 @@ extension TroubleKind {
             if Self.causes.contains(where: { $0.detect(view.input) != nil }) { return nil }
             guard found.reason == Strain.failedProposals else { return found.withElections(view.input) }
             // Writes fail while there is no leader, whatever clients ask for.
-            let isLeaderless = view.input.elections >= TroubleInput.mostElections || view.input.lacksQuorum
+            let isLeaderless = view.input.elections >= TroubleInput.maxElections || view.input.lacksQuorum
             return isLeaderless && !view.wasTrue ? nil : found
         })
 
@@ -98,7 +98,7 @@ private struct Strain: Sendable {
 
 extension TroubleInput {
     /// Four within 15 minutes, as in etcd's own alert; fewer are no accident either while they go on.
-    static let mostElections = 4.0
+    static let maxElections = 4.0
 
     /// How often the leader changed within 15 minutes.
     var elections: Double {
@@ -119,7 +119,7 @@ extension FoundTrouble {
     /// The same with what it does to the cluster, where it makes it lose its leader.
     func withElections(_ input: TroubleInput) -> FoundTrouble {
         let elections = input.elections
-        guard elections >= TroubleInput.mostElections else { return self }
+        guard elections >= TroubleInput.maxElections else { return self }
         var found = self
         found.message =
             "The leader changed \(MetricText.whole(elections)) times within 15 minutes, most likely for this: \(self.message)"

@@ -72,7 +72,7 @@ extension MetricsHistory {
 
     /// A machine tells of the disk though the member is silent. What the member told before says nothing of it then.
     private func isRecent(_ time: Timestamp) -> Bool {
-        self.latest.map { $0.time - time < TroubleInput.patience } ?? false
+        self.latest.map { $0.time - time < TroubleInput.timeout } ?? false
     }
 
     /// A figure as it is, as it was a minute ago, and as it was when the readings begin.

@@ -170,8 +170,8 @@ extension MetricsHistory {
     fileprivate func growths(_ metric: (MemberMetrics) -> Double?) -> [(rate: Double, span: Double)] {
         let all = self.known(metric)
         guard let last = all.last else { return [] }
-        return Self.growthSpans.compactMap { most in
-            let known = all.drop { (last.time - $0.time).inSeconds > most }
+        return Self.growthSpans.compactMap { limit in
+            let known = all.drop { (last.time - $0.time).inSeconds > limit }
             guard let first = known.first, last.time - first.time >= .seconds(600) else { return nil }
             let span = (last.time - first.time).inSeconds
             var (rate, begin) = (Double.infinity, first)

@@ -58,12 +58,12 @@ public struct TroubleInput: Sendable {
     }
 
     /// How old figures may be. Those of a member that is silent say nothing of it.
-    static let patience: Duration = .seconds(120)
+    static let timeout: Duration = .seconds(120)
 
     /// The histories that reach up to now, sorted by the member's name.
     var current: [(member: String, history: MetricsHistory)] {
         let current = self.histories.filter { _, history in
-            history.latest.map { self.now - $0.time < Self.patience } ?? false
+            history.latest.map { self.now - $0.time < Self.timeout } ?? false
         }
         return current.map { ($0.key, $0.value) }.sorted { $0.member.naturallyPrecedes($1.member) }
     }

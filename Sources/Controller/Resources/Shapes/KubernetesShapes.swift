@@ -47,11 +47,11 @@ extension KubernetesRuntimeSpec: Fielded {
     private var excess: String? {
         let (requests, limits) = (self.resources?.node["requests"], self.resources?.node["limits"])
         for entry in requests?.mapping?.entries ?? [] {
-            guard let wanted = entry.value.string, let most = limits?[entry.key]?.string,
-                let (left, right) = ResourceAmount(wanted).flatMap({ left in ResourceAmount(most).map { (left, $0) } }),
+            guard let wanted = entry.value.string, let limit = limits?[entry.key]?.string,
+                let (left, right) = ResourceAmount(wanted).flatMap({ left in ResourceAmount(limit).map { (left, $0) } }),
                 left > right
             else { continue }
-            return "requests \(wanted) of \(entry.key), which is more than its limit, \(most)"
+            return "requests \(wanted) of \(entry.key), which is more than its limit, \(limit)"
         }
         return nil
     }

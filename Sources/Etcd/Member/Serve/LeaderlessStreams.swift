@@ -28,13 +28,13 @@ struct LeaderlessStreams {
 
     /// - Parameter streams: All that are open and want a leader.
     /// - Returns: Those to be ended.
-    mutating func overdue(_ streams: some Sequence<StreamID>, at uptime: Duration, patience: Duration) -> [StreamID] {
+    mutating func overdue(_ streams: some Sequence<StreamID>, at uptime: Duration, timeout: Duration) -> [StreamID] {
         let earlier = self.since
         self.since = [:]
         var overdue: [StreamID] = []
         for stream in streams {
             let start = earlier[stream] ?? uptime
-            if uptime - start >= patience { overdue.append(stream) } else { self.since[stream] = start }
+            if uptime - start >= timeout { overdue.append(stream) } else { self.since[stream] = start }
         }
         return overdue
     }

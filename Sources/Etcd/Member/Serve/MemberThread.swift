@@ -205,8 +205,8 @@ struct MemberThread: ~Copyable {
         guard self.leaderless.isDue(hasLeader: self.core.leader != 0, at: uptime, election: election) else { return }
         let calls = self.watches.merging(self.keepAlives.mapValues(\.call)) { watch, _ in watch }
         let streams = calls.filter { $0.value.context.metadata.requiresLeader }.keys
-        let patience = self.leaderless.hasHadLeader ? election * 3 : self.core.requestTimeout
-        for stream in self.leaderless.overdue(streams, at: uptime, patience: patience) {
+        let timeout = self.leaderless.hasHadLeader ? election * 3 : self.core.requestTimeout
+        for stream in self.leaderless.overdue(streams, at: uptime, timeout: timeout) {
             self.end(stream, GRPCStatus(.noLeader), &events, &batch)
         }
     }

@@ -43,7 +43,7 @@ extension Chronicle {
         let (leader, term) = (self.view.leader, self.view.term)
         guard leader != 0 else {
             if self.leaderless == nil {
-                self.leaderless = Lasting(since: uptime, patience: self.electionTimeout * 2)
+                self.leaderless = Lasting(since: uptime, timeout: self.electionTimeout * 2)
             }
             return []
         }

@@ -30,7 +30,7 @@ extension Chronicle {
         reach.url = url
         reach.reason = reason
         // One that only starts again is back sooner.
-        if reach.failing == nil { reach.failing = Lasting(since: uptime, patience: self.electionTimeout) }
+        if reach.failing == nil { reach.failing = Lasting(since: uptime, timeout: self.electionTimeout) }
         self.reaches[id] = reach
         return []
     }

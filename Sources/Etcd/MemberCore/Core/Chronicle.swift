@@ -77,7 +77,7 @@ package struct Chronicle: Sendable {
         self.heartbeatInterval = heartbeatInterval
         self.members = members
         self.lastLook = uptime
-        self.leaderless = Lasting(since: uptime, patience: electionTimeout * 2)
+        self.leaderless = Lasting(since: uptime, timeout: electionTimeout * 2)
     }
 
     /// The cluster's members are these now.

@@ -33,7 +33,7 @@ struct Reads {
     private var confirmed: [(index: UInt64, reads: [Waiting])] = []
 
     /// Within which a question is asked again: it, or its answer, may have been lost.
-    private static var patience: Duration { .milliseconds(500) }
+    private static var timeout: Duration { .milliseconds(500) }
 
     /// - Parameters:
     ///   - memberID: Keeps the contexts of members apart: an etcd leader tracks reads by their context alone.
@@ -49,7 +49,7 @@ struct Reads {
     /// The context of a question to be asked now, if there is one.
     mutating func question(at now: Duration) -> [UInt8]? {
         if let askedAt {
-            guard now - askedAt >= Self.patience else { return nil }
+            guard now - askedAt >= Self.timeout else { return nil }
         } else {
             guard !self.waiting.isEmpty || !self.asked.isEmpty else { return nil }
         }

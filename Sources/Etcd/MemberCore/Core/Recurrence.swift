@@ -58,10 +58,10 @@ struct Lasting: Sendable {
 
     private static let longest = Duration.seconds(3600)
 
-    /// - Parameter patience: For how long it may last without a word.
-    init(since: Duration, patience: Duration) {
+    /// - Parameter timeout: For how long it may last without a word.
+    init(since: Duration, timeout: Duration) {
         self.since = since
-        self.due = since + patience
+        self.due = since + timeout
     }
 
     /// Whether to tell it now.

@@ -13,7 +13,7 @@ internal import Synchronization
 /// Reaches an API server over HTTPS.
 package struct HTTPKubernetesConnection: KubernetesConnection {
     /// More than the answer with the most objects has.
-    private static let mostBytes = 256 << 20
+    private static let maxBytes = 256 << 20
 
     package let access: KubernetesAccess
     /// What paths are put after.
@@ -35,7 +35,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
     ) async throws(KubernetesError) {
         let refusal: KubernetesResponse? = try await self.exchange(request) { response, silence in
             guard (200..<300).contains(response.status.code) else { return try await Self.answer(response, silence) }
-            var lines = LineSplitter(limit: Self.mostBytes)
+            var lines = LineSplitter(limit: Self.maxBytes)
             for try await part in response.body {
                 // Whoever takes his time over a line does not make the server silent.
                 silence.pause()
@@ -51,8 +51,8 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         var body: [UInt8] = []
         for try await part in response.body {
             silence.heard()
-            guard body.count + part.readableBytes <= Self.mostBytes else {
-                throw KubernetesError(.other, "the API server's answer is larger than \(Self.mostBytes >> 20) MiB")
+            guard body.count + part.readableBytes <= Self.maxBytes else {
+                throw KubernetesError(.other, "the API server's answer is larger than \(Self.maxBytes >> 20) MiB")
             }
             body += part.readableBytesView
         }

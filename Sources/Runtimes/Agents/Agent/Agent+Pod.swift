@@ -9,7 +9,7 @@ extension Agent {
         /// Where the pod's Secret is mounted, which Kubernetes keeps up to date.
         public var identity: AgentIdentity
         /// Where the agent and its member listen. ``Configuration/host`` is the name at which they are reached.
-        public var doors: MemberDoors
+        public var listenAddresses: ListenAddresses
         public var probePort = 7303
         /// Whether it is there to have files read, and runs no member: one that is none any more must not come back.
         public var onlyReads = false
@@ -21,19 +21,19 @@ extension Agent {
         /// Gets the lines of the member's log, for `kubectl logs`.
         public var output: @Sendable ([UInt8]) -> Void = { _ in }
 
-        public init(identity: AgentIdentity, doors: MemberDoors) {
+        public init(identity: AgentIdentity, listenAddresses: ListenAddresses) {
             self.identity = identity
-            self.doors = doors
+            self.listenAddresses = listenAddresses
         }
     }
 }
 
 extension Agent.Pod {
     func startProbes() async throws -> HTTPServer {
-        let readiness = MemberReadiness(url: self.doors.healthURL)
+        let readiness = MemberReadiness(url: self.listenAddresses.healthURL)
         var probes = PodProbes(isReady: { await readiness.isReady() })
         probes.metrics = { await readiness.ask("/metrics").flatMap { $0.status == 200 ? $0.text : nil } }
-        return try await probes.start(host: self.doors.address, port: self.probePort)
+        return try await probes.start(host: self.listenAddresses.address, port: self.probePort)
     }
 }
 

@@ -22,7 +22,7 @@ public struct Agent: Service {
         public var port: Int
         public var version: String
         /// After which silence of controllers the agent itself starts members again that ended.
-        public var patience: Duration = .seconds(15)
+        public var timeout: Duration = .seconds(15)
         /// Nil on a machine.
         public var pod: Pod?
 
@@ -71,7 +71,7 @@ public struct Agent: Service {
     public func run() async throws {
         let pod = self.configuration.pod
         let address = HTTPServerConfiguration.Address.tcp(
-            host: pod?.doors.address ?? self.configuration.host, port: self.configuration.port)
+            host: pod?.listenAddresses.address ?? self.configuration.host, port: self.configuration.port)
         var configuration = HTTPServerConfiguration(addresses: [address])
         let log = self.log
         let security = try self.identity.serverSecurity { log.warning("\($0)") }
@@ -122,15 +122,15 @@ public struct Agent: Service {
         if self.configuration.pod != nil { _ = await self.startEnded("this pod began") }
         while (try? await self.clock.sleep(for: pause)) != nil {
             let wasAlone = isAlone
-            isAlone = self.loneliness.duration(now: self.clock.uptime()) > self.configuration.patience
+            isAlone = self.loneliness.duration(now: self.clock.uptime()) > self.configuration.timeout
             if isAlone, !wasAlone {
                 self.log.notice(
                     """
-                    no controller has called for \(self.configuration.patience): members that exit are restarted with their \
+                    no controller has called for \(self.configuration.timeout): members that exit are restarted with their \
                     last options\(self.configuration.pod == nil ? Self.advice : "")
                     """)
             }
-            guard self.silence.duration(now: self.clock.uptime()) > self.configuration.patience else { continue }
+            guard self.silence.duration(now: self.clock.uptime()) > self.configuration.timeout else { continue }
             pause = await self.startEnded("no controller calls") ? min(pause * 2, .seconds(60)) : .seconds(1)
         }
     }

@@ -13,10 +13,10 @@ extension APIServer {
                 PodStatus.set("Ready", false, of: &pod, now: self.now)
                 self.table.put(key, pod)
                 // By default for 300 seconds.
-                let patience = (pod.at("spec", "tolerations")?.sequence ?? []).filter {
+                let timeout = (pod.at("spec", "tolerations")?.sequence ?? []).filter {
                     $0["key"]?.string == Self.unreachable
                 }.compactMap { $0["tolerationSeconds"]?.int }.min()
-                if let patience, !pod.isBeingDeleted, self.now - since >= .seconds(40 + Int64(clamping: patience)) {
+                if let timeout, !pod.isBeingDeleted, self.now - since >= .seconds(40 + Int64(clamping: timeout)) {
                     self.end(key)
                 }
             }

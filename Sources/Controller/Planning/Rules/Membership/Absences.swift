@@ -14,7 +14,7 @@ public struct Absences: Sendable, Hashable {
     private(set) var unreachable: [String: Duration] = [:]
 
     /// How long quorum or a machine may be out of sight before that is told: one call that took too long says nothing.
-    static let patience = Duration.seconds(3)
+    static let timeout = Duration.seconds(3)
 
     struct Silence: Sendable, Hashable {
         /// Since the member last answered, or since it was first started after that.

@@ -147,7 +147,7 @@ extension DecisionBuilder {
                 self.memory.abandonedLearners += 1
                 return self.removeLearner(name, id: entry.id, "it has not been healthy for too long")
             }
-            if silence >= Absences.patience, member?.response == nil {
+            if silence >= Absences.timeout, member?.response == nil {
                 self.block(
                     "Promote \(name)", "it does not respond",
                     until: "it responds, or is replaced after \(self.learnerTimeout.components.seconds) s", isTransient: true)

@@ -67,7 +67,7 @@ extension DecisionBuilder {
             return false
         }
         let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isAdopted }
-        return missing < Absences.patience && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
+        return missing < Absences.timeout && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 
     /// Whether too few members are left that have their data and did not stay silent after a restart.

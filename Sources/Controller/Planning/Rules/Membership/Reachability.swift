@@ -17,14 +17,14 @@ extension DecisionBuilder {
             let name = process.place.name
             let before = self.memory.reportedUnreachable[name] ?? self.wasUnreachable(name)
             let duration = self.memory.absences.unreachable[name] ?? .zero
-            let isUnreachable = process.isUnreachable && !self.awaitsPod(process) && (before || duration >= self.patience)
+            let isUnreachable = process.isUnreachable && !self.awaitsPod(process) && (before || duration >= self.timeout)
             self.memory.reportedUnreachable[name] = isUnreachable
             if isUnreachable != before { self.reportReachability(of: name, at: process.place.host ?? "", isUnreachable: isUnreachable) }
         }
     }
 
     /// A pod that was made anew has another address, which DNS may take some seconds to tell.
-    private var patience: Duration { self.isInPods ? .seconds(10) : Absences.patience }
+    private var timeout: Duration { self.isInPods ? .seconds(10) : Absences.timeout }
 
     /// Whether a controller before this one told of it.
     private func wasUnreachable(_ name: String) -> Bool {

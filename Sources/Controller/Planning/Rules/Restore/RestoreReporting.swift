@@ -42,7 +42,7 @@ extension DecisionBuilder {
         restore.status.report = report
         restore.status.basis = self.basis
         // However long it took to read the snapshot, a person has time to read this.
-        restore.status.expires = self.now + OneTimeRequests.patience
+        restore.status.expires = self.now + OneTimeRequests.timeout
         let end = restore.end ?? self.now
         self.write(restore, .awaitingApproval, "Nothing is done unless it is approved by \(end): \(restore.approvalCommand)")
     }

@@ -63,7 +63,7 @@ extension DecisionBuilder {
                 "\(self.name) is paused, so no member is restarted. After quorate resume \(self.name), order it again."
         } else if !unknown.isEmpty {
             restart.refusal = "\(self.name) has no member \(unknown.joined(separator: ", ")), so no member is restarted."
-        } else if let time = order.time, time + OneTimeRequests.patience < self.now {
+        } else if let time = order.time, time + OneTimeRequests.timeout < self.now {
             // An earlier version may have carried it out, or forgotten that it was.
             restart.refusal =
                 "The order of \(time) had expired by \(self.now), when it was first seen, so no member is restarted. If it is "

@@ -1,11 +1,11 @@
 internal import NIOCore
 internal import NIOHTTP1
 
-/// Who may connect to a server, and who has to go for it. It holds no connection and reads no clock.
+/// Decides which connections a server accepts, and which it closes to make room. It holds no connection and reads no clock.
 ///
 /// Idle connections lock nobody out: where there is no room, those that have been idle for longest make it. Only where all are
 /// in use is someone refused. No client has more than its share, and the server's owner has places that no one else takes.
-struct Doorkeeper {
+struct ConnectionLimiter {
     enum Client: Hashable, Sendable {
         /// Whom the server's process belongs to, or root, on a socket's file.
         case owner
@@ -26,8 +26,8 @@ struct Doorkeeper {
         case refused(ConnectionRefusal, leaving: [Int])
     }
 
-    private struct Crowd {
-        var guests: Set<Int> = []
+    private struct ClientGroup {
+        var openConnections: Set<Int> = []
         /// After a search that found no idle one. With thousands of guests a search takes a while.
         var nextSearch = NIODeadline.uptimeNanoseconds(0)
     }
@@ -38,7 +38,7 @@ struct Doorkeeper {
     /// Places for the owner alone.
     let reserve: Int
     private var clients: [Int: Client] = [:]
-    private var crowds: [Client: Crowd] = [:]
+    private var crowds: [Client: ClientGroup] = [:]
     private var nextSearch = NIODeadline.uptimeNanoseconds(0)
     /// Those that are told why they cannot stay, the first one first.
     private var refused: [Int] = []
@@ -60,11 +60,11 @@ struct Doorkeeper {
 
     /// A connection has come.
     /// - Parameter idleSince: Since when a connection does nothing; nil while it is in use.
-    mutating func arrived(
+    mutating func connectionOpened(
         _ id: Int, _ client: Client, at now: NIODeadline, idleSince: (Int) -> NIODeadline?
     ) -> Verdict {
         var leaving: [Int] = []
-        let (own, share) = (self.crowds[client]?.guests.count ?? 0, self.share(of: client))
+        let (own, share) = (self.crowds[client]?.openConnections.count ?? 0, self.share(of: client))
         if own >= share {
             leaving = self.idle(of: client, excess: own - share, now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .client(client.name, connections: own)) }
@@ -72,7 +72,7 @@ struct Doorkeeper {
             leaving = self.idle(for: client, excess: max(0, self.clients.count - self.room), now, idleSince)
             if leaving.isEmpty { return self.refuse(id, .full(connections: self.clients.count)) }
         }
-        for guest in leaving { self.remove(guest) }
+        for connection in leaving { self.remove(connection) }
         self.add(id, client)
         return .enters(leaving: leaving)
     }
@@ -87,13 +87,13 @@ struct Doorkeeper {
 
     private mutating func add(_ id: Int, _ client: Client) {
         self.clients[id] = client
-        self.crowds[client, default: Crowd()].guests.insert(id)
+        self.crowds[client, default: ClientGroup()].openConnections.insert(id)
     }
 
     private mutating func remove(_ id: Int) {
         guard let client = self.clients.removeValue(forKey: id) else { return }
-        self.crowds[client]?.guests.remove(id)
-        if self.crowds[client]?.guests.isEmpty == true { self.crowds[client] = nil }
+        self.crowds[client]?.openConnections.remove(id)
+        if self.crowds[client]?.openConnections.isEmpty == true { self.crowds[client] = nil }
     }
 
     private mutating func refuse(_ id: Int, _ refusal: ConnectionRefusal) -> Verdict {
@@ -107,7 +107,7 @@ struct Doorkeeper {
         of client: Client, excess: Int, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?
     ) -> [Int] {
         guard let crowd = self.crowds[client], client == .owner || now >= crowd.nextSearch else { return [] }
-        let idle = Self.longestIdle(crowd.guests, excess: excess, idleSince)
+        let idle = Self.longestIdle(crowd.openConnections, excess: excess, idleSince)
         if idle.isEmpty { self.crowds[client]?.nextSearch = now + Self.pause }
         return idle
     }
@@ -117,9 +117,9 @@ struct Doorkeeper {
         for client: Client, excess: Int, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?
     ) -> [Int] {
         guard client == .owner || now >= self.nextSearch else { return [] }
-        let others = self.crowds.filter { $0.key != .owner }.sorted { $0.value.guests.count > $1.value.guests.count }
+        let others = self.crowds.filter { $0.key != .owner }.sorted { $0.value.openConnections.count > $1.value.openConnections.count }
         for (_, crowd) in others {
-            let idle = Self.longestIdle(crowd.guests, excess: excess, idleSince)
+            let idle = Self.longestIdle(crowd.openConnections, excess: excess, idleSince)
             if !idle.isEmpty { return idle }
         }
         if client == .owner { return self.idle(of: client, excess: excess, now, idleSince) }
@@ -129,14 +129,14 @@ struct Doorkeeper {
 
     /// Several of many, so that not every newcomer costs a search.
     /// - Parameter excess: How many connections exceed the limit. That many more leave.
-    private static func longestIdle(_ guests: Set<Int>, excess: Int, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
-        let idle = guests.compactMap { guest in idleSince(guest).map { (since: $0, guest: guest) } }
-        let count = max(1 + excess, guests.count / 64)
+    private static func longestIdle(_ openConnections: Set<Int>, excess: Int, _ idleSince: (Int) -> NIODeadline?) -> [Int] {
+        let idle = openConnections.compactMap { connection in idleSince(connection).map { (since: $0, guest: connection) } }
+        let count = max(1 + excess, openConnections.count / 64)
         return idle.sorted { ($0.since, $0.guest) < ($1.since, $1.guest) }.prefix(count).map(\.guest)
     }
 }
 
-extension Doorkeeper.Client {
+extension ConnectionLimiter.Client {
     fileprivate var name: String {
         switch self {
         case .owner: "the server's owner"

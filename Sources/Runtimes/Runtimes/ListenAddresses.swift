@@ -1,7 +1,7 @@
 internal import Platform
 
-/// Where the one member of a pod listens. A pod has addresses of its own, so that ports need not be looked for.
-public struct MemberDoors: Sendable, Hashable {
+/// The fixed listen addresses of the one member in a pod.
+public struct ListenAddresses: Sendable, Hashable {
     /// An address, without brackets: etcd does not listen on names. What the member advertises is ``ClusterPlace/host``.
     public var address: String
     public var client = 2379

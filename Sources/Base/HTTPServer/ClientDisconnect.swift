@@ -1,7 +1,7 @@
 internal import Synchronization
 
-/// Tells whoever works on a request that is not gRPC when its client goes, so that nobody works, waits or holds a lock for it.
-public final class Departure: Sendable {
+/// Signals that the client of an HTTP request has disconnected, so that its handler can stop.
+public final class ClientDisconnect: Sendable {
     private enum State {
         case present([@Sendable () -> Void])
         case gone

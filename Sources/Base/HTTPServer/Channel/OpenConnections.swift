@@ -2,8 +2,8 @@ internal import Glibc
 internal import NIOCore
 internal import Synchronization
 
-/// Whether a connection is in use: written by its event loop, read by whoever looks for room.
-final class Presence: Sendable {
+/// Whether a connection is in use. Its event loop writes this, and the limiter reads it.
+final class ConnectionActivity: Sendable {
     /// Nanoseconds of uptime; 0 while it is in use.
     private let since = Atomic(NIODeadline.now().uptimeNanoseconds)
 
@@ -17,66 +17,66 @@ final class Presence: Sendable {
     func isIdle(since: NIODeadline) { self.since.store(max(1, since.uptimeNanoseconds), ordering: .relaxed) }
 }
 
-/// Asks a connection, through its pipeline, to make room for another one. One that is in use says that it stays.
-struct RoomWanted: Sendable {
+/// A pipeline event that asks a connection to close for a new one. A connection in use declines.
+struct CloseIfIdle: Sendable {
     let stays: @Sendable () -> Void
 }
 
-/// The connections of a server, as its ``Doorkeeper`` lets them in.
-final class Guests: Sendable {
-    private struct Guest {
+/// The open connections of a server, admitted by its ``ConnectionLimiter``.
+final class OpenConnections: Sendable {
+    private struct Connection {
         var channel: any Channel
-        var presence: Presence
-        var client: Doorkeeper.Client
+        var activity: ConnectionActivity
+        var client: ConnectionLimiter.Client
     }
 
     private struct State {
-        var doorkeeper: Doorkeeper
-        var guests: [Int: Guest] = [:]
+        var limiter: ConnectionLimiter
+        var openConnections: [Int: Connection] = [:]
         var lastID = 0
     }
 
     private let state: Mutex<State>
 
     init(room: Int, hasOwner: Bool) {
-        self.state = Mutex(State(doorkeeper: Doorkeeper(room: room, hasOwner: hasOwner)))
+        self.state = Mutex(State(limiter: ConnectionLimiter(room: room, hasOwner: hasOwner)))
     }
 
     /// Lets a new connection in, on its event loop.
     /// - Returns: Why it cannot stay; nil when it can.
-    func admit(_ channel: any Channel, _ presence: Presence) -> ConnectionRefusal? {
-        let guest = Guest(channel: channel, presence: presence, client: Self.client(of: channel))
+    func admit(_ channel: any Channel, _ activity: ConnectionActivity) -> ConnectionRefusal? {
+        let guest = Connection(channel: channel, activity: activity, client: Self.client(of: channel))
         let (id, refusal, leaving) = self.state.withLock { state in
             state.lastID += 1
             let id = state.lastID
-            state.guests[id] = guest
-            let guests = state.guests
-            let verdict = state.doorkeeper.arrived(id, guest.client, at: .now()) { guests[$0]?.presence.idleSince }
+            state.openConnections[id] = guest
+            let openConnections = state.openConnections
+            let verdict = state.limiter.connectionOpened(id, guest.client, at: .now()) { openConnections[$0]?.activity.idleSince }
             switch verdict {
-            case .enters(let leaving): return (id, nil as ConnectionRefusal?, leaving.map { ($0, guests[$0]) })
-            case .refused(let refusal, let leaving): return (id, refusal, leaving.map { ($0, guests[$0]) })
+            case .enters(let leaving): return (id, nil as ConnectionRefusal?, leaving.map { ($0, openConnections[$0]) })
+            case .refused(let refusal, let leaving): return (id, refusal, leaving.map { ($0, openConnections[$0]) })
             }
         }
         channel.closeFuture.whenComplete { _ in
             self.state.withLock { state in
-                state.guests[id] = nil
-                state.doorkeeper.left(id)
+                state.openConnections[id] = nil
+                state.limiter.left(id)
             }
         }
         for case (let id, let guest?) in leaving { self.ask(id, guest, isRefused: refusal != nil) }
         return refusal
     }
 
-    private func ask(_ id: Int, _ guest: Guest, isRefused: Bool) {
-        let wanted = RoomWanted {
-            guard !isRefused else { return guest.channel.close(promise: nil) }
+    private func ask(_ id: Int, _ connection: Connection, isRefused: Bool) {
+        let wanted = CloseIfIdle {
+            guard !isRefused else { return connection.channel.close(promise: nil) }
             // A new stream seems idle until the next tick. Each newcomer would ask it again, and no idle connection would go.
-            guest.presence.isUsed()
+            connection.activity.isUsed()
             self.state.withLock { state in
-                if state.guests[id] != nil { state.doorkeeper.stayed(id, guest.client) }
+                if state.openConnections[id] != nil { state.limiter.stayed(id, connection.client) }
             }
         }
-        guest.channel.eventLoop.execute { guest.channel.pipeline.syncOperations.fireUserInboundEventTriggered(wanted) }
+        connection.channel.eventLoop.execute { connection.channel.pipeline.syncOperations.fireUserInboundEventTriggered(wanted) }
     }
 
     /// The kernel's `struct ucred`.
@@ -86,7 +86,7 @@ final class Guests: Sendable {
         var group: UInt32 = 0
     }
 
-    private static func client(of channel: any Channel) -> Doorkeeper.Client {
+    private static func client(of channel: any Channel) -> ConnectionLimiter.Client {
         if let address = channel.remoteAddress?.ipAddress { return .address(address) }
         var user = UInt32.max
         if let options = channel as? any SocketOptionProvider {

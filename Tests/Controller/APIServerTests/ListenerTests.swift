@@ -12,7 +12,7 @@ import YAML
 
 @testable import APIServer
 
-@Suite struct DoorTests {
+@Suite struct ListenerTests {
     @Test func discoveryLeadsToTheResources() async throws {
         try await Server.run { server async throws in
             #expect(try await server.get("/api").json["versions"]?[0]?.string == "v1")
