@@ -64,7 +64,7 @@ package enum Entry {
 
     static func run(_ arguments: [String]) async -> CommandStatus {
         do {
-            var command = try Quorate.parseAsRoot(Habits.parted(Habits.ordered(arguments)))
+            var command = try Quorate.parseAsRoot(KubectlAliases.parted(KubectlAliases.ordered(arguments)))
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {
@@ -93,7 +93,7 @@ package enum Entry {
         default:
             // Help and the version are errors to the parser too, and end well; what else it finds is a wrong command line.
             let code = Quorate.exitCode(for: error)
-            let text = code == .validationFailure ? WrongLine.text(of: error, in: arguments) : Quorate.fullMessage(for: error)
+            let text = code == .validationFailure ? UsageError.text(of: error, in: arguments) : Quorate.fullMessage(for: error)
             let status: CommandStatus = code.isSuccess ? .done : code == .validationFailure ? .usage : .failed
             return (status, text.isEmpty ? "" : "\(text)\n")
         }

@@ -30,7 +30,7 @@ package struct DescribeView {
             ("Namespace", meta.namespace),
             ("Phase", self.style.paint(status.phase.rawValue, Columns.colour(of: status.phase.tone))),
             ("Replicas", "\(status.readyReplicas) ready of \(spec.replicas)"),
-            ("Engine", cluster.engineWords),
+            ("Engine", cluster.engineDescription),
             ("Cluster ID", status.clusterID ?? "-"),
             ("Leader", status.leader ?? "-"),
             ("Revision", status.revision > 0 ? String(status.revision) : "-"),

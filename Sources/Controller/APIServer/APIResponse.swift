@@ -10,7 +10,7 @@ enum APIResponse: Sendable {
     /// Lines of JSON, for as long as the watch lasts.
     case watch(WatchStream)
     /// The same, until what is told has ended.
-    case news(AsyncStream<[UndeleteNews]>)
+    case news(AsyncStream<[UndeleteEvent]>)
     /// Lines of text.
     case log(MemberLogStream)
 }

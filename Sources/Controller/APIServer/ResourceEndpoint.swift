@@ -30,7 +30,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     /// Certifies the public key (PEM) of a client by name; nil for types that have no clients.
     var certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)?
     /// Brings deleted keys back; nil for types that have none.
-    var undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteNews]>)?
+    var undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteEvent]>)?
     /// Nil for types that cannot be scaled.
     var scale: (@Sendable (Object) -> Scale)?
 
@@ -42,7 +42,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         listing: Listing, clock: any WallClock, scale: (@Sendable (Object) -> Scale)? = nil,
         plan: (@Sendable (Object, Object.Spec?) async throws -> Plan)? = nil,
         certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)? = nil,
-        undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteNews]>)? = nil
+        undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteEvent]>)? = nil
     ) {
         self.certify = certify
         self.undelete = undelete

@@ -99,7 +99,7 @@ public enum Action: Sendable, Hashable {
         case .disarmNoSpace: "Disarm NOSPACE"
         case .takeSnapshot(let name, let labels, _): "TakeSnapshot \(name) from \(labels.member)"
         case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
-        case .clearRemoved(let data): "ClearRemoved \(data.words)"
+        case .clearRemoved(let data): "ClearRemoved \(data.message)"
         case .discardStagedData: self.name
         case .proveSnapshot(let manifest, _, _): "ProveSnapshot \(manifest.name)"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
@@ -228,7 +228,7 @@ public struct ActionError: Error, Hashable, CustomStringConvertible {
 
 extension [RemovedData] {
     /// All paths where they are few; else how many; and how much there is.
-    package var words: String {
+    package var message: String {
         let bytes = self.reduce(0) { $0 + $1.bytes }
         let names = self.count > 5 ? "\(self.count) directories in removed/" : self.map(\.path).joined(separator: ", ")
         return "\(names) (\(bytes >> 20) MiB)"

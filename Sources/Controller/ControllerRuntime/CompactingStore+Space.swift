@@ -124,7 +124,7 @@ extension CompactingStore {
                 self.state.withLock { $0.winning?.end = (isWon, end) }
                 return isWon
             }
-            state.winning = Winning(task: task, end: nil)
+            state.winning = SpaceRecovery(task: task, end: nil)
             return task
         }
         return await task.value

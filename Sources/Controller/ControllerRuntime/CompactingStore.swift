@@ -50,12 +50,12 @@ public final class CompactingStore: Sendable {
         var written = 0
         var marked = 0
         var problem: StoreProblem?
-        var winning: Winning?
+        var winning: SpaceRecovery?
         var isShared = false
     }
 
     /// An attempt to make room: the one under way, or the last.
-    struct Winning {
+    struct SpaceRecovery {
         var task: Task<Bool, Never>
         /// What came of it, and when; nil while it is under way.
         var end: (isWon: Bool, uptime: Duration)?

@@ -365,7 +365,7 @@ public final class ClusterReconciler: Sendable {
         case .defragment(let member, _): PendingEvent(.normal, "DefragmentationSucceeded", "\(member) was defragmented.")
         case .removeSnapshots(let old): PendingEvent(.normal, "SnapshotsRemoved", "Removed: \(Action.names(of: old)).")
         case .clearRemoved(let data):
-            PendingEvent(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.words).")
+            PendingEvent(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.message).")
         case .changeAuthority(let id):
             PendingEvent(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
         case .issueCertificates(let members, _):

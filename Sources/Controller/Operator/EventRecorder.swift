@@ -24,10 +24,10 @@ public struct EventRecorder: Sendable {
     public func record(_ event: Event, namespace: String, series: String? = nil) async {
         let parts = event.regarding.split(separator: "/")
         guard parts.count == 2 else { return }
-        let words = String(FNV1a.checksum((series ?? event.message).utf8), radix: 36)
+        let message = String(FNV1a.checksum((series ?? event.message).utf8), radix: 36)
         let key =
             ObjectKey.eventPrefix(namespace: namespace, kind: String(parts[0]), name: String(parts[1]))
-            + "\(event.reason)-\(words)"
+            + "\(event.reason)-\(message)"
         var event = event
         if let before = try? await self.objects.get(StoredEvent.self, key: key), before.event.uid == event.uid {
             let isSoon = event.lastSeen - before.event.lastSeen < Self.pause

@@ -15,9 +15,9 @@ enum Refusal: Hashable {
     case stranger(String)
 
     /// For people.
-    var words: String {
+    var message: String {
         switch self {
-        case .certificates(let words), .user(let words), .stranger(let words): words
+        case .certificates(let message), .user(let message), .stranger(let message): message
         }
     }
 }
@@ -97,7 +97,7 @@ struct ClusterView {
             members.append(
                 MemberView(
                     name: place.name, process: process, entry: entry, response: response,
-                    refusal: isStranger ? .stranger(Self.strangerWords(probe, place)) : probe?.refusal,
+                    refusal: isStranger ? .stranger(Self.foreignClusterMessage(probe, place)) : probe?.refusal,
                     reachesQuorum: probe?.reachesQuorum ?? false, previous: known))
         }
         if let membership = observed.membership {
@@ -131,7 +131,7 @@ struct ClusterView {
             }?.name
     }
 
-    private static func strangerWords(_ probe: MemberProbe?, _ place: MemberLocation) -> String {
+    private static func foreignClusterMessage(_ probe: MemberProbe?, _ place: MemberLocation) -> String {
         let id = String(probe?.status?.header.clusterID ?? 0, radix: 16)
         return "another cluster, \(id), answers at its port, \(place.clientURL)"
     }

@@ -74,7 +74,7 @@ extension Engine {
 
 extension EtcdCluster {
     /// `Native 3.5`, and while members run another engine how many run this one: `Native 3.5 (1 of 3)`.
-    public var engineWords: String {
+    public var engineDescription: String {
         let engine = self.spec.engine
         let words = "\(engine.kind.rawValue) \(engine.version)"
         let known = self.status.members.filter { !$0.engine.isEmpty && !$0.version.isEmpty }

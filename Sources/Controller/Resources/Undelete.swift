@@ -24,8 +24,8 @@ public struct UndeleteRequest: Sendable, Hashable {
     }
 }
 
-/// What is told while keys are brought back: one of its fields.
-public struct UndeleteNews: Sendable, Hashable {
+/// One message of the stream that reports an undelete. Exactly one field is set.
+public struct UndeleteEvent: Sendable, Hashable {
     public var progress: UndeleteProgress?
     /// A sentence about what is done, or waited for.
     public var note: String?
@@ -40,39 +40,39 @@ public struct UndeleteNews: Sendable, Hashable {
 
     init() {}
 
-    public static func progress(_ phase: String, done: Int64, total: Int64) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func progress(_ phase: String, done: Int64, total: Int64) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.progress = UndeleteProgress(phase: phase, done: done, total: total)
         return news
     }
 
-    public static func note(_ text: String) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func note(_ text: String) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.note = text
         return news
     }
 
-    public static func key(_ key: UndeleteKey) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func key(_ key: UndeleteKey) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.key = key
         return news
     }
 
-    public static func findings(_ findings: UndeleteFindings) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func findings(_ findings: UndeleteFindings) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.findings = findings
         return news
     }
 
-    public static func result(_ result: UndeleteResult) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func result(_ result: UndeleteResult) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.result = result
         return news
     }
 
     /// - Parameter isRefusal: Whether it would have been unsafe.
-    public static func failure(_ message: String, isRefusal: Bool = false) -> UndeleteNews {
-        var news = UndeleteNews()
+    public static func failure(_ message: String, isRefusal: Bool = false) -> UndeleteEvent {
+        var news = UndeleteEvent()
         news.failure = UndeleteFailure(message: message, isRefusal: isRefusal)
         return news
     }

@@ -37,7 +37,7 @@ public struct Reflector: Sendable {
 
     /// Runs until its task is cancelled.
     public func run(_ onChange: @escaping @Sendable (Change) async -> Void) async {
-        let course = Shared(WatchCourse(kind: self.kind, seed: UInt64(bitPattern: self.clock.now().nanoseconds)))
+        let course = Shared(ReflectorState(kind: self.kind, seed: UInt64(bitPattern: self.clock.now().nanoseconds)))
         while !Task.isCancelled {
             let started = self.clock.uptime()
             var failure: KubernetesError?

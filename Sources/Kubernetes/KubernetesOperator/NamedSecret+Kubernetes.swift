@@ -8,7 +8,7 @@ internal import Resources
 package import S3
 internal import YAML
 
-extension KubernetesHome {
+extension OperatorDeployment {
     /// For clusters whose spec names a Secret.
     package var readSecret: SecretReader {
         let client = self.client

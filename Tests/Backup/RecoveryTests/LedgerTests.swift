@@ -33,7 +33,7 @@ import Testing
     }
 
     private static func key(_ main: Int64, _ sub: Int64 = 0, tombstone: Bool = false) -> [UInt8] {
-        Rebirth.key(main, sub: sub) + (tombstone ? [UInt8(ascii: "t")] : [])
+        NewClusterWriter.key(main, sub: sub) + (tombstone ? [UInt8(ascii: "t")] : [])
     }
 
     private static func row(

@@ -127,7 +127,7 @@ final class Recorder: Sendable {
     /// Runs a command line against a controller.
     func run(_ arguments: [String], at address: ServerAddress, answer: String? = nil) async -> CommandStatus {
         do {
-            guard let command = try Quorate.parseAsRoot(Habits.parted(arguments)) as? any ControllerCommand else {
+            guard let command = try Quorate.parseAsRoot(KubectlAliases.parted(arguments)) as? any ControllerCommand else {
                 return .failed
             }
             var ask: (@Sendable (String) -> String?)?

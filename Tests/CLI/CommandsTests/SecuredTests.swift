@@ -189,7 +189,7 @@ struct SecuredTests {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let (addresses, source) = AsyncStream.makeStream(of: ListenAddress.self)
         let security = try ServerSecurity(.init(files: files, requiresCertificate: true), disk: RealDisk()) { _ in }
-        let console = ConsoleServer(
+        let console = APIService(
             store: store, metrics: MetricsRegistry(), planner: NoPlans(), readiness: { [] },
             listen: try ListenAddress("127.0.0.1:0"), security: security,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

@@ -66,7 +66,7 @@ struct ServiceManagerTests {
     func counts() throws {
         let directory = try TemporaryDirectory()
         let listener = try Listener("\(directory.path)/notify")
-        let news = ServiceNews(ServiceManager(socket: "\(directory.path)/notify"), servers: 2) { Issue.record("\($0)") }
+        let news = ServiceNotifier(ServiceManager(socket: "\(directory.path)/notify"), servers: 2) { Issue.record("\($0)") }
         news.serverRuns()
         #expect(listener.next() == nil)
         news.serverRuns()

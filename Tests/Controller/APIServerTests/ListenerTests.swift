@@ -104,7 +104,7 @@ import YAML
             let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
             let (running, source) = AsyncStream.makeStream(of: Void.self)
             let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-            let console = ConsoleServer(
+            let console = APIService(
                 store: store, metrics: MetricsRegistry(), planner: EchoPlanner(), readiness: { [] },
                 listen: try ListenAddress("unix:\(path)"), logger: logger
             ) { _ in source.finish() }

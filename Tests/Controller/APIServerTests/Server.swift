@@ -58,7 +58,7 @@ struct Server: Sendable {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let (addresses, source) = AsyncStream.makeStream(of: ListenAddress.self)
         let (metrics, unready) = (MetricsRegistry(), Mutable<[String]>([]))
-        var console = ConsoleServer(
+        var console = APIService(
             store: store, metrics: metrics, planner: EchoPlanner(), undeleter: EchoUndeleter(), readiness: { unready.value },
             listen: try ListenAddress("127.0.0.1:0"), version: "1.2.3", disk: disk,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

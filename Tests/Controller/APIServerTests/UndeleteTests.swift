@@ -8,7 +8,7 @@ import YAML
 
 /// Tells what it was asked, one line for each page.
 struct EchoUndeleter: KeyUndeleter {
-    func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
+    func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
             stream.yield([
                 .note("\(cluster.metadata.name): \(order.prefix), \(order.target)"), .note("approved: \(order.isApproved)"),

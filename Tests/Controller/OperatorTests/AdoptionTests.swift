@@ -439,14 +439,14 @@ struct AdoptionTests {
         var play = Self.play(3)
         #expect(play.run { $0.status.adoption != nil })
         play.cluster.status.adoption?.clientsLeft = ["10.0.0.8", "10.0.0.9"]
-        let words = "10.0.0.8, 10.0.0.9 are connected to old members alone"
+        let message = "10.0.0.8, 10.0.0.9 are connected to old members alone"
         let removals = Planner.plan(play.input).steps.filter { $0.action.hasPrefix("RemoveMember") }
-        #expect(removals.map { $0.why.contains(words) } == [false, false, true], "\(removals)")
+        #expect(removals.map { $0.why.contains(message) } == [false, false, true], "\(removals)")
         play.step()
-        #expect(Self.condition(play)?.message.contains(words) == true)
+        #expect(Self.condition(play)?.message.contains(message) == true)
         #expect(play.run { Self.isAdopted($0) })
         let told = play.events.filter { $0.reason == "ClientsLeft" }
-        #expect(told.count == 1 && told.first?.message.hasPrefix(words) == true, "\(told)")
+        #expect(told.count == 1 && told.first?.message.hasPrefix(message) == true, "\(told)")
     }
 
     @Test("The command that brings an old member back is safe to copy")

@@ -81,10 +81,10 @@ struct DecideTests {
         play.cluster.spec.replicas = 5
         look()
         #expect(synced()?.status == .false && synced()?.reason == "Differs")
-        let words =
+        let message =
             "spec.replicas is 5, and 3 in /specs/o.yaml:5; "
             + "spec.paused is true, and false in /specs/o.yaml:3, which leaves it out"
-        #expect(synced()?.message.hasPrefix(words) == true, "\(synced()?.message ?? "")")
+        #expect(synced()?.message.hasPrefix(message) == true, "\(synced()?.message ?? "")")
         #expect(synced()?.message.contains("quorate apply -f /specs/o.yaml") == true)
         note.problem = .init(reason: "SpecRejected", message: "line 5 is wrong")
         look()

@@ -53,7 +53,7 @@ struct EngineChangeTests {
         for _ in 0..<10 { play.step() }
         #expect(play.actions.isEmpty)
         #expect(play.status.members.allSatisfy { $0.engine == to.rawValue })
-        #expect(play.cluster.engineWords == "\(to.rawValue) \(new)")
+        #expect(play.cluster.engineDescription == "\(to.rawValue) \(new)")
         #expect(decide(play.input).status.conditions.first { $0.type == "AllMembersUpdated" }?.status == .true)
     }
 

@@ -12,10 +12,10 @@ import Testing
 @Suite("Events of members")
 struct MemberEventTests {
     /// What is decided where the second of three members has ended, and this is known of it.
-    private static func decideAfterEnd(_ play: Play, _ ending: MemberEnding?, _ words: String?) -> Decision {
+    private static func decideAfterEnd(_ play: Play, _ ending: MemberEnding?, _ message: String?) -> Decision {
         var input = play.input
         for index in input.observed.processes.indices where input.observed.processes[index].place.name == "orders-2" {
-            (input.observed.processes[index].ending, input.observed.processes[index].lastOutput) = (ending, words)
+            (input.observed.processes[index].ending, input.observed.processes[index].lastOutput) = (ending, message)
         }
         return decide(input)
     }

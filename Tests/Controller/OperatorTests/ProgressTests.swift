@@ -20,7 +20,7 @@ struct ProgressTests {
             (20 << 40, 25 << 40, 3_600, "streaming: 80 % (20 TiB of 25 TiB), about 15 min left"),
             (1, .max, 3_600, "streaming: 0 % (1 B of 8.0 EiB)"),
         ] as [(Int64, Int64?, Int64, String)])
-    func words(done: Int64, total: Int64?, seconds: Int64, expected: String) {
+    func message(done: Int64, total: Int64?, seconds: Int64, expected: String) {
         let progress = ActionProgress(phase: "streaming", done: done, total: total)
         #expect(progress.text(after: .seconds(seconds)) == expected)
     }

@@ -80,11 +80,11 @@ struct ReachabilityTests {
         let start = play.now
         #expect(play.run { !places($0).isEmpty })
         #expect(play.now - start >= .seconds(inPods ? 10 : 3) && play.now - start <= .seconds(inPods ? 15 : 8))
-        let words =
+        let message =
             inPods
             ? "The pod \(member) does not answer. Its node a is not ready."
             : "The machine a does not answer. \(member) is there."
-        #expect(places(play).map(\.message) == [words])
+        #expect(places(play).map(\.message) == [message])
         let error = play.status.members.first { $0.name == member }?.errors.last
         #expect(error == (inPods ? "its pod does not answer" : "its machine a does not answer"))
         // The status is stored now and then only: what it says is old.

@@ -171,9 +171,9 @@ struct ReconcilerTests {
     @Test("An action that fails is an event at once, and not again for the same words")
     func failureEvents() async throws {
         let bench = try await Bench()
-        let words = ["no answer within 7 seconds", "no answer within 7 seconds", "disk full"]
+        let message = ["no answer within 7 seconds", "no answer within 7 seconds", "disk full"]
         bench.executor.failures.withLock { failures in
-            failures = words.map { ActionError(action: "TakeSnapshot", reason: "Unreachable", message: $0) }.reversed()
+            failures = message.map { ActionError(action: "TakeSnapshot", reason: "Unreachable", message: $0) }.reversed()
         }
         try await bench.ask()
         #expect(try await bench.turns { $0?.status.phase == .failed })

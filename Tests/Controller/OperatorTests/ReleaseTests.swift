@@ -191,13 +191,13 @@ struct ReleaseTests {
             (.etcd, "3.7", "3.5", "DowngradeRefused", "give 3.6 first"),
             (.etcd, "3.5.1", "3.6", "UpgradeRefused", "follow on 3.5.26 or later"),
         ])
-    func leap(_ kind: EngineType, _ old: String, _ new: String, _ reason: String, _ words: String) throws {
+    func leap(_ kind: EngineType, _ old: String, _ new: String, _ reason: String, _ message: String) throws {
         var play = Self.play(kind, old)
         play.cluster.spec.engine.version = new
         for _ in 0..<20 { play.step() }
         #expect(play.actions.isEmpty)
         let condition = try #require(play.status.conditions.first { $0.type == "AllMembersUpdated" })
-        #expect(condition.status == .false && condition.reason == reason && condition.message.contains(words))
+        #expect(condition.status == .false && condition.reason == reason && condition.message.contains(message))
     }
 
     @Test("A member that is added while the cluster has not gone back yet is as the others are")

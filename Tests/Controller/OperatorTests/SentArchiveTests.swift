@@ -172,8 +172,8 @@ struct SentArchiveTests {
         }
         let seen = try #require(await machine.look())
         #expect(seen.position.index == 3 && seen.spool?.position.index == 9 && seen.lacksSince == since)
-        let words = "The log goes on being archived on this machine, in /backups/archive; nothing has arrived in s3://etcd/"
-        #expect(seen.failure?.hasSuffix("\(words)orders since \(since)") == true, "\(seen.failure ?? "")")
+        let message = "The log goes on being archived on this machine, in /backups/archive; nothing has arrived in s3://etcd/"
+        #expect(seen.failure?.hasSuffix("\(message)orders since \(since)") == true, "\(seen.failure ?? "")")
 
         var play = Play(replicas: 1) { spec in
             spec.backup = BackupSpec()

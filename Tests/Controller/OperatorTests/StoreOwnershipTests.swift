@@ -31,7 +31,7 @@ struct StoreOwnershipTests {
         let available = try #require(Self.condition("Available", decision))
         #expect(available.status == .false && available.reason == "ExistingBackups")
         let choices = ["--recover --approve", "--new-authority", "quorate restore orders", "spec.backup.supersedes: u1"]
-        for words in choices { #expect(available.message.contains(words), "\(available.message)") }
+        for message in choices { #expect(available.message.contains(message), "\(available.message)") }
         #expect(decision.events.map(\.reason) == ["ExistingBackups"])
         input.cluster.status = decision.status
         #expect(decide(input).events.isEmpty && input.cluster.trouble(at: input.now) == "Not available")

@@ -345,7 +345,7 @@ struct TroubleKindTests {
     }
 
     @Test("Each kind has its own type, and says in sentences what is wrong and what to do")
-    func words() {
+    func message() {
         #expect(Set(TroubleKind.all.map(\.type)).count == 10)
         for kind in TroubleKind.all { #expect(kind.summary.hasSuffix(".") && kind.advice.hasSuffix("."), "\(kind.type)") }
     }

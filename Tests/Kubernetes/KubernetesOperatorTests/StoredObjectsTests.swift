@@ -107,7 +107,7 @@ private struct StoredObjects {
         let secret = OperatorSecret(client: self.client, namespace: self.home)
         try await secret.placeKey(at: Self.keyFile, on: self.disk)
         #expect(try await secret.highestTerm() > 0)
-        _ = try await ConsoleKey.ensure(self.client, namespace: self.home)
+        _ = try await OperatorAPIKey.ensure(self.client, namespace: self.home)
         try await self.pushed.load()
         let pushed = self.pushed
         let following = Task { await pushed.follow() }

@@ -66,7 +66,7 @@ struct KineHistory {
         self.followed < revision ? [Self.empty(revision)] : []
     }
 
-    private static func empty(_ revision: Int64) -> (key: [UInt8], value: [UInt8]) { (Rebirth.key(revision), []) }
+    private static func empty(_ revision: Int64) -> (key: [UInt8], value: [UInt8]) { (NewClusterWriter.key(revision), []) }
 
     private mutating func deletion(_ row: KineRow) -> (key: [UInt8], value: [UInt8])? {
         guard self.lives.removeValue(forKey: KeyMark(Self.name(row))) != nil else {
@@ -74,7 +74,7 @@ struct KineHistory {
             return nil
         }
         if row.id <= self.compactRevision { self.isCompacted = false }
-        return (Rebirth.key(row.id) + [UInt8(ascii: "t")], KeyValue(key: Self.name(row)).encoded())
+        return (NewClusterWriter.key(row.id) + [UInt8(ascii: "t")], KeyValue(key: Self.name(row)).encoded())
     }
 
     private mutating func put(_ row: KineRow) -> (key: [UInt8], value: [UInt8]) {
@@ -98,7 +98,7 @@ struct KineHistory {
         let value = KeyValue(
             key: name, createRevision: life.createRevision, modRevision: row.id, version: life.version,
             value: row.name == Self.borrowedName ? Self.borrowed(row.value).value : row.value, lease: lease)
-        return (Rebirth.key(row.id), value.encoded())
+        return (NewClusterWriter.key(row.id), value.encoded())
     }
 
     /// Nobody may watch from a revision after which a change is missing.

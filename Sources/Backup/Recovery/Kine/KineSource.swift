@@ -149,7 +149,7 @@ public struct KineSource {
                     try self.transaction.put(key, lease.encoded(), in: Array("lease".utf8))
                 }
                 if history.compactRevision > 0 {
-                    let revision = Rebirth.key(history.compactRevision)
+                    let revision = NewClusterWriter.key(history.compactRevision)
                     // A member that starts finishes what was only scheduled.
                     for name in ["scheduledCompactRev"] + (history.isCompacted ? ["finishedCompactRev"] : []) {
                         try self.transaction.put(Array(name.utf8), revision, in: Array("meta".utf8))

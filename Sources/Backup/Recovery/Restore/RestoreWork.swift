@@ -310,7 +310,7 @@ struct RestoreWork {
             throw RecoveryError(.refused, "", "--bump-revision \(self.report.bump) leaves no room for further revisions")
         }
         self.report.startRevision = start
-        let rebirth = Rebirth(
+        let rebirth = NewClusterWriter(
             identity: identity, bumpedRevision: self.report.bump > 0 ? start : nil,
             marksCompacted: self.report.isMarkedCompacted, release: self.request.release)
         self.report.notes += try rebirth.run(self.writer.database, disk: self.disk)

@@ -80,7 +80,7 @@ actor ArchiveSender {
 
     /// - Parameter isLast: See ``ArchiveMirror/send(_:isLast:now:)``.
     private nonisolated func carryOut(
-        _ errand: LogArchiveFollower.Errand, with follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
+        _ errand: LogArchiveFollower.BucketTask, with follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
     ) async -> String? {
         switch errand {
         case .send(let spooled, let kept):

@@ -165,8 +165,8 @@ actor LogArchiveFollower {
 
     // MARK: The bucket
 
-    /// What is to be done with the bucket now.
-    enum Errand: Sendable {
+    /// The next step in sending the archive to its bucket.
+    enum BucketTask: Sendable {
         case send(Spooled, KeptSnapshots?)
         /// To make the archive here continue what the bucket has of a cluster's log. The archiver waits for it.
         /// - Parameter canGoOn: Whether the archiver could go on without: there is an archive of that log here.
@@ -175,7 +175,7 @@ actor LogArchiveFollower {
 
     /// - Parameter isLast: Whether what is here is sent even where no round succeeds any more.
     /// - Returns: Nil where there is nothing.
-    func errand(now: Timestamp, isLast: Bool = false) -> Errand? {
+    func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
         guard !self.isClosed, self.remote != nil else { return nil }
         guard self.awaitsBucket else {
             return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0, self.source.kept) }

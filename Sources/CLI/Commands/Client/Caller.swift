@@ -12,7 +12,7 @@ struct Caller: Sendable, Hashable {
 
     /// - Parameter words: The program, and options that each command takes.
     init(words: [String]) {
-        self.start = words.map(BringBack.quoted).joined(separator: " ")
+        self.start = words.map(UndeleteCommand.quoted).joined(separator: " ")
     }
 
     static func isPlugin(_ program: String) -> Bool { program.split(separator: "/").last == "kubectl-quorate" }

@@ -39,7 +39,7 @@ enum Codec {
     }
 
     /// One line of what is told while keys are brought back.
-    static func news(_ line: [UInt8]) throws(CommandError) -> UndeleteNews {
+    static func news(_ line: [UInt8]) throws(CommandError) -> UndeleteEvent {
         try self.read(self.node(line))
     }
 

@@ -17,7 +17,7 @@ struct ControllerClient: Sendable {
     var namespace: String? = "default"
     private let identity: ClientIdentity?
     /// By way of an API server; nil for a controller that is asked itself.
-    private let passage: OperatorPassage?
+    private let proxy: ServiceProxyClient?
     private let http: HTTPClient
 
     /// No answer of a controller is larger than this.
@@ -30,22 +30,22 @@ struct ControllerClient: Sendable {
         let identity = try address.files.map { files throws(CommandError) in
             try ClientIdentity(files) { Terminal.write("warning: \($0)\n", to: STDERR_FILENO) }
         }
-        var passage: OperatorPassage?
-        if let place = address.place { passage = try await .open(place) }
+        var proxy: ServiceProxyClient?
+        if let place = address.place { proxy = try await .open(place) }
         var own: HTTPClient?
-        if passage == nil {
+        if proxy == nil {
             own = HTTPClient.make(connectTimeout: .seconds(5), retriesConnection: false) {
                 // Each watch holds one, and a dashboard has several watches for each of its visitors.
                 $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
             }
         }
-        guard let http = own ?? passage?.http else { preconditionFailure("there is a passage, or a client of our own") }
+        guard let http = own ?? proxy?.http else { preconditionFailure("there is a passage, or a client of our own") }
         do {
             let result = try await body(
                 ControllerClient(
-                    address: passage.map { address.reached(at: $0.base) } ?? address,
-                    namespace: address.namespace ?? passage?.namespace ?? "default", identity: identity,
-                    passage: passage, http: http))
+                    address: proxy.map { address.reached(at: $0.base) } ?? address,
+                    namespace: address.namespace ?? proxy?.namespace ?? "default", identity: identity,
+                    proxy: proxy, http: http))
             try await own?.shutdown()
             return result
         } catch {
@@ -65,7 +65,7 @@ struct ControllerClient: Sendable {
 
     func path(_ plural: String, _ name: String? = nil, _ subresource: String? = nil) -> String {
         // Machines belong to no namespace of a kubeconfig.
-        let isApart = plural == EtcdHost.plural && self.passage != nil && self.namespace != nil
+        let isApart = plural == EtcdHost.plural && self.proxy != nil && self.namespace != nil
         return Self.path(plural, name, subresource, namespace: isApart ? "default" : self.namespace)
     }
 
@@ -99,7 +99,7 @@ struct ControllerClient: Sendable {
                     }
                 }
             } catch let error
-                where self.passage != nil && method == .GET && (error is HTTPClientError || error is IOError)
+                where self.proxy != nil && method == .GET && (error is HTTPClientError || error is IOError)
             {
                 // On the way through Kubernetes connections are cut that are silent for minutes. Whoever follows lists again.
             }
@@ -113,7 +113,7 @@ struct ControllerClient: Sendable {
         var request = HTTPClientRequest(url: self.address.url(path))
         request.method = method
         request.tlsConfiguration = self.identity?.configuration
-        try self.passage?.prepare(&request)
+        try self.proxy?.prepare(&request)
         request.headers.add(name: "Accept", value: "application/json")
         if let body {
             request.headers.add(name: "Content-Type", value: type)
@@ -143,14 +143,14 @@ struct ControllerClient: Sendable {
     /// An API server that does not accept the credentials has done nothing yet: they are read anew, once.
     private func execute(_ request: HTTPClientRequest, _ timeout: TimeAmount) async throws -> HTTPClientResponse {
         let response = try await self.http.execute(request, timeout: timeout)
-        guard let passage, response.status == .unauthorized else { return response }
+        guard let proxy, response.status == .unauthorized else { return response }
         var request = request
-        try passage.renew(&request)
+        try proxy.renew(&request)
         return try await self.http.execute(request, timeout: timeout)
     }
 
     private func unreachable(_ error: any Error) -> CommandError {
-        if let passage { return passage.unreachable(error) }
+        if let proxy { return proxy.unreachable(error) }
         if let refusal = refusalOfTLS(error) {
             return CommandError(.failed, "the controller at \(self.address) \(refusal)")
         }

@@ -142,7 +142,7 @@ struct AgentCommand: AsyncParsableCommand {
             members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
             members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
             members.listenAddresses = configuration.pod?.listenAddresses
-            let news = ServiceNews(.own, servers: 1) { log.warning("\($0)") }
+            let news = ServiceNotifier(.own, servers: 1) { log.warning("\($0)") }
             let agent = try Agent(
                 configuration, identity: identity, runtime: ProcessRuntime(disk: disk, clock: clock, settings: members),
                 disk: disk, clock: clock, log: log, onRunning: { news.serverRuns() })

@@ -68,7 +68,7 @@ struct Delete: ControllerCommand {
         let read = ManifestFiles.read(self.files)
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         var isWhole = true
-        var departures: [Departure] = []
+        var departures: [PendingDeletion] = []
         let objects = read.objects(in: context.client.namespace)
         for object in objects.filter({ !($0 is EtcdCluster) }) + objects.filter({ $0 is EtcdCluster }) {
             var context = context
@@ -90,7 +90,7 @@ struct Delete: ControllerCommand {
     /// - Returns: What to wait for; nil where nothing is left of the object.
     private func delete<Object: NamedObject>(
         _ type: Object.Type, _ name: String, in context: Context
-    ) async throws -> Departure? {
+    ) async throws -> PendingDeletion? {
         let object = try await context.client.get(type, name)
         let file = Self.file(of: object)
         let meaning = ([Self.meaning(of: object)] + [file].compactMap(\.self)).joined(separator: "\n")
@@ -108,10 +108,10 @@ struct Delete: ControllerCommand {
         let isGone = object.metadata.finalizers.isEmpty
         if isGone || !self.wait { context.print("\(object.reference) \(isGone ? "deleted" : "is being deleted")") }
         if self.yes, let file { context.note("\(file)\n") }
-        return isGone || !self.wait ? nil : Departure(of: object, in: context)
+        return isGone || !self.wait ? nil : PendingDeletion(of: object, in: context)
     }
 
-    private func awaitEnd(of departures: [Departure], in context: Context) async throws {
+    private func awaitEnd(of departures: [PendingDeletion], in context: Context) async throws {
         let deadline = context.clock.uptime() + self.timeout.duration
         var late: [String] = []
         for departure in departures {

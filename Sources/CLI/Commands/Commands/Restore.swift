@@ -57,7 +57,7 @@ struct Restore: ControllerCommand {
     var approve = false
 
     @OptionGroup(title: "Back to a moment") var moment: RestoreTargetOptions
-    @OptionGroup(title: "Deleted keys alone") var keys: BringBackOptions
+    @OptionGroup(title: "Deleted keys alone") var keys: UndeleteOptions
     @OptionGroup(title: "Taking a restore back") var takeBack: TakeBackOptions
     /// `restore --from PATH --data-dir DIR` was there before ``RestoreFiles`` and still works.
     @OptionGroup(visibility: .hidden) var files: RestoreFileOptions
@@ -110,7 +110,7 @@ struct Restore: ControllerCommand {
     func run(in context: Context) async throws {
         if self.keys.isGiven {
             let (from, server) = (self.from.first, self.server)
-            return try await BringBack(
+            return try await UndeleteCommand(
                 options: self.keys, cluster: self.cluster, from: from, moment: self.moment, isApproved: self.approve,
                 server: server
             ).run(in: context)

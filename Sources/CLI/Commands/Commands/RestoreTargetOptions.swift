@@ -2,8 +2,8 @@ internal import ArgumentParser
 internal import Domain
 internal import Platform
 
-/// A moment as a person typed it.
-struct TypedMoment: Sendable, Hashable {
+/// A point in time as given on the command line.
+struct TimeArgument: Sendable, Hashable {
     var time: Timestamp
     /// How long before the command it was, where that was typed: the same words mean another moment the next time.
     var ago: TimeSpan?
@@ -24,8 +24,8 @@ struct RestoreTargetOptions: ParsableArguments {
         help: ArgumentHelp(
             "Restore everything proven to have been written by this time: 2026-11-22T14:03:22Z, or 2m for two minutes ago.",
             valueName: "time"),
-        transform: { try TypedMoment($0, now: SystemClock().now()) })
-    var toTime: TypedMoment?
+        transform: { try TimeArgument($0, now: SystemClock().now()) })
+    var toTime: TimeArgument?
 
     @Option(name: .long, help: ArgumentHelp("Restore everything before the last deletion of this key.", valueName: "key"))
     var beforeDelete: String?

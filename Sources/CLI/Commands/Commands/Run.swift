@@ -257,7 +257,7 @@ struct RunOptions: Sendable, Hashable {
     /// Whether log lines go to a file in `dataDirectory`, as they do where there is a live table.
     var logsToFile = false
     /// Nil without Kubernetes.
-    var kubernetes: KubernetesRun?
+    var kubernetes: OperatorSettings?
     /// Nil where no cluster is to be taken over.
     var recovery: RecoveryRun?
 }

@@ -28,16 +28,16 @@ enum Controller {
         let isLive = options.logFormat == nil && Terminal.standardOutput().isTerminal
         let log = self.logger(options, isLive: isLive, clock: clock)
         let connector = GRPCConnector()
-        let home = try await self.kubernetes(options, disk, clock, log)
-        let listeners = try self.listeners(options, home?.consoleKey, disk, log)
-        let memory = try await self.memory(options, home, connector, clock, log)
+        let deployment = try await self.kubernetes(options, disk, clock, log)
+        let listeners = try self.listeners(options, deployment?.consoleKey, disk, log)
+        let memory = try await self.memory(options, deployment, connector, clock, log)
         let registry = MetricsRegistry()
         let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
         let hosts = self.hosts(options, machines, memory.client, disk, clock, log)
         let authorities = ClusterAuthorities(
-            store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: home?.readSecret,
-            keysSecret: home.map { KeysSecret(client: $0.client) })
-        let pods = home?.pods(
+            store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: deployment?.readSecret,
+            keysSecret: deployment.map { KeysSecret(client: $0.client) })
+        let pods = deployment?.pods(
             dataDirectory: options.dataDirectory, store: memory.client, issuer: machines, authorities: authorities, disk: disk)
         let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
         let stores = BackupStoreCache.shared
@@ -54,9 +54,9 @@ enum Controller {
             server: listeners.inner, logDirectory: options.dataDirectory, workingDirectory: options.baseDirectory, clock: clock,
             zones: { Zones(disk: disk).rules($0) }, log: log)
         let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
-        let news = ServiceNews(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
+        let news = ServiceNotifier(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
         var services: [any Service] = listeners.all.map { listener in
-            ConsoleServer(
+            APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(ObjectReader(memory.client), observer, files, clock, disk, options, archives: everywhere),
                 authorities: authorities, undeleter: executor,
@@ -68,7 +68,7 @@ enum Controller {
         services += self.servers(besideAPI: options, machines, registry, memory, controller, log) { news.serverRuns() }
         services.append(
             UntilShutdown {
-                await self.stand(memory, home, clock, log) { leadership, term in
+                await self.stand(memory, deployment, clock, log) { leadership, term in
                     archives.begin()
                     // Old history goes while this controller leads.
                     async let tended: Void = memory.client.tend()
@@ -115,7 +115,7 @@ enum Controller {
     /// Stands for election until the task is cancelled.
     /// - Parameter lead: Gets the term that agents are told, too.
     private static func stand(
-        _ memory: Memory, _ home: KubernetesHome?, _ clock: SystemClock, _ log: Logger,
+        _ memory: Memory, _ deployment: OperatorDeployment?, _ clock: SystemClock, _ log: Logger,
         _ lead: @escaping @Sendable (Leadership, _ term: Int64) async -> Void
     ) async {
         let election: @Sendable (any StoreClient, @escaping @Sendable () -> Bool) -> LeaderElection = { client, isHeld in
@@ -124,21 +124,21 @@ enum Controller {
                 ttl: .seconds(6),
                 isAlone: memory.isAlone, clock: clock, seed: UInt64(clock.now().nanoseconds), isHeld: isHeld, logger: log)
         }
-        guard let home, let state = memory.kubernetes else {
+        guard let deployment, let state = memory.kubernetes else {
             return await election(memory.client) { true }.run { await lead($0, $0.fence.createRevision) }
         }
-        await home.run(state, election: { election(state.local, $0) }, lead)
+        await deployment.run(state, election: { election(state.local, $0) }, lead)
     }
 
     /// Nil for a controller without Kubernetes.
     private static func kubernetes(
         _ options: RunOptions, _ disk: RealDisk, _ clock: SystemClock, _ log: Logger
-    ) async throws -> KubernetesHome? {
+    ) async throws -> OperatorDeployment? {
         guard let settings = options.kubernetes else { return nil }
-        let home = try await KubernetesHome.open(
+        let deployment = try await OperatorDeployment.open(
             settings, dataDirectory: options.dataDirectory, keyFile: options.keyFile, disk: disk, clock: clock, log: log)
-        BackupStoreCache.readSecret.withLock { $0 = home.readStoreSecret }
-        return home
+        BackupStoreCache.readSecret.withLock { $0 = deployment.readStoreSecret }
+        return deployment
     }
 
     private static func files(
@@ -218,7 +218,7 @@ enum Controller {
 
     /// Where clients must show a certificate or a key, there is a socket too, for its owner and the controller's processes.
     private static func listeners(
-        _ options: RunOptions, _ key: ConsoleKey?, _ disk: RealDisk, _ log: Logger
+        _ options: RunOptions, _ key: OperatorAPIKey?, _ disk: RealDisk, _ log: Logger
     ) throws(CommandError) -> Listeners {
         guard options.listenFiles != nil || key != nil else {
             let all: [(ListenAddress, ServerSecurity?, String?)] = [(options.listen, nil, nil)]
@@ -259,9 +259,9 @@ enum Controller {
 
     /// Opens the memory, and takes over what was found for it.
     private static func memory(
-        _ options: RunOptions, _ home: KubernetesHome?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
     ) async throws -> Memory {
-        let memory = try await self.openMemory(options, home, connector, clock, log)
+        let memory = try await self.openMemory(options, deployment, connector, clock, log)
         do {
             let remarks = try await options.recovery?.takeOver(into: memory.client, keyFile: options.keyFile, log) ?? []
             for remark in remarks { log.notice("\(remark)") }
@@ -303,7 +303,7 @@ enum Controller {
     }
 
     private static func openMemory(
-        _ options: RunOptions, _ home: KubernetesHome?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
     ) async throws -> Memory {
         if !options.store.isEmpty {
             log.info("the state is kept in an etcd cluster", metadata: ["endpoints": "\(options.store.joined(separator: ","))"])
@@ -327,10 +327,10 @@ enum Controller {
             _exit(1)
         }
         // What Kubernetes has is never mixed with the state of a controller without it.
-        let directory = "\(options.dataDirectory)/\(home == nil ? "store" : "kubernetes")"
+        let directory = "\(options.dataDirectory)/\(deployment == nil ? "store" : "kubernetes")"
         do {
             let store = try await EmbeddedStore.open(directory: directory, configuration: configuration)
-            let state = home?.store(over: store)
+            let state = deployment?.store(over: store)
             let kept = CompactingStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
             return Memory(client: kept, isAlone: true, kubernetes: state) { try? await store.close() }
         } catch {

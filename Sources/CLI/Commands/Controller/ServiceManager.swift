@@ -65,8 +65,8 @@ struct ServiceManager: Sendable {
     }
 }
 
-/// Tells the service manager that the program serves, once all of its servers do, and that it ends, once it is told to.
-final class ServiceNews: Service {
+/// Notifies systemd when all servers are ready, and when the program starts to shut down.
+final class ServiceNotifier: Service {
     private let manager: ServiceManager
     private let awaited: Atomic<Int>
     private let warn: @Sendable (String) -> Void

@@ -79,11 +79,11 @@ struct KubernetesRunOptions: ParsableArguments {
     }
 
     /// - Parameter files: TLS of `listen`: then clients show a certificate, and no key.
-    func run(listen: ListenAddress, files: TLSFiles?, keepsKeyFile: Bool) -> KubernetesRun? {
+    func run(listen: ListenAddress, files: TLSFiles?, keepsKeyFile: Bool) -> OperatorSettings? {
         guard self.kubernetes else { return nil }
         // By itself an address is taken only where it is this machine's alone.
         let isReachable = files == nil && (try? ListenAddress("\(listen)")) == nil
-        return KubernetesRun(
+        return OperatorSettings(
             kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
             keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
             selected: Set(self.watchNamespace))

@@ -132,16 +132,16 @@ public actor SpecFiles {
             let new = SpecRecord(identity)
             let record = try await objects.get(SpecRecord.self, key: new.storeKey) ?? new
             let existing = try await objects.get(Object.self, key: key)
-            var question = SpecTurn<Object>.Question(
+            var question = SpecFileDecision<Object>.Question(
                 existing: existing, record: record, documents: documents, machine: self.machine, isNoted: isNoted,
                 now: self.clock.now(), uid: newUID())
-            var turn = SpecTurn<Object>.decide(question)
+            var turn = SpecFileDecision<Object>.decide(question)
             if let object = turn.object, object.spec != existing?.spec {
                 do {
                     try await objects.checkPlaces(of: object, was: existing)
                 } catch AdmissionError.invalid(let errors) {
                     question.refusal = errors
-                    turn = SpecTurn<Object>.decide(question)
+                    turn = SpecFileDecision<Object>.decide(question)
                 }
             }
             do throws(ObjectStoreError) {
@@ -190,7 +190,7 @@ public actor SpecFiles {
     // MARK: Telling
 
     private func report<Object: AdmittedResource>(
-        _ turn: SpecTurn<Object>, of identity: ResourceIdentity, _ documents: [ManifestDocument], was existing: Object?,
+        _ turn: SpecFileDecision<Object>, of identity: ResourceIdentity, _ documents: [ManifestDocument], was existing: Object?,
         _ objects: ObjectStore
     ) async {
         let file = documents.first?.place ?? ""

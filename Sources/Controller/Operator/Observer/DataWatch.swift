@@ -66,7 +66,7 @@ final class DataWatch: Sendable {
         let plan = Self.plan(observed, membership)
         guard case .success(let (voters, revision)) = plan else {
             if case .failure(let obstacle) = plan {
-                self.end(DataComparison(number: number, revision: 0, hashes: [:], failure: obstacle.words), key, uptime)
+                self.end(DataComparison(number: number, revision: 0, hashes: [:], failure: obstacle.message), key, uptime)
             }
             return self.seen.withLock { $0[key]?.last }
         }
@@ -103,7 +103,7 @@ final class DataWatch: Sendable {
 
     struct Obstacle: Error, Hashable {
         /// Part of a sentence.
-        var words: String
+        var message: String
     }
 
     /// Whom to ask for which revision: one that all voters have.
@@ -116,7 +116,7 @@ final class DataWatch: Sendable {
             }
             guard let probe, let status = probe.status,
                 let process = observed.processes.first(where: { $0.place.name == probe.name })
-            else { return .failure(Obstacle(words: "\(name) does not answer, or is not in this controller's care")) }
+            else { return .failure(Obstacle(message: "\(name) does not answer, or is not in this controller's care")) }
             voters.append(
                 Voter(
                     name: probe.name, id: member.id, endpoint: process.place.clientURL, revision: status.header.revision))
@@ -125,9 +125,9 @@ final class DataWatch: Sendable {
         }
         // Releases differ in which deleted keys they still count after a compaction.
         guard versions.count == 1 else {
-            return .failure(Obstacle(words: "they run different versions (\(versions.sorted().joined(separator: ", ")))"))
+            return .failure(Obstacle(message: "they run different versions (\(versions.sorted().joined(separator: ", ")))"))
         }
-        guard engines.count <= 1 else { return .failure(Obstacle(words: "some are etcd's and some are quorate's own")) }
+        guard engines.count <= 1 else { return .failure(Obstacle(message: "some are etcd's and some are quorate's own")) }
         return .success((voters, voters.map(\.revision).min() ?? 0))
     }
 

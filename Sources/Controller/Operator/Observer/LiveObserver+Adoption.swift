@@ -95,8 +95,8 @@ extension LiveObserver {
                         let status = try await self.connect([endpoint], timeout: Self.probeTimeout).status()
                         return Response(endpoint: endpoint, status: status)
                     } catch {
-                        let words = error.description
-                        return Response(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(words) : words)
+                        let message = error.description
+                        return Response(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(message) : message)
                     }
                 }
             }

@@ -5,14 +5,14 @@ public protocol KeyUndeleter: Sendable {
     /// Looks for the keys that an order asks for, tells what bringing them back would write, and writes it if approved.
     ///
     /// The work ends with the stream, whoever ends it. A stream that tells neither a result nor a failure was cut off.
-    func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]>
+    func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]>
 }
 
 /// Where no cluster runs.
 public struct NoUndeleter: KeyUndeleter {
     public init() {}
 
-    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
+    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
             stream.yield([.failure("no keys can be brought back here")])
             stream.finish()

@@ -11,7 +11,7 @@ internal import Runtimes
 internal import Synchronization
 
 extension LiveExecutor: KeyUndeleter {
-    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteNews]> {
+    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
             let work = UndeleteWork(executor: self, order: order, cluster: cluster) { stream.yield($0) }
             let task = Task {
@@ -31,7 +31,7 @@ private struct UndeleteWork: Sendable {
     let executor: LiveExecutor
     let order: UndeleteRequest
     let cluster: EtcdCluster
-    let tell: @Sendable ([UndeleteNews]) -> Void
+    let tell: @Sendable ([UndeleteEvent]) -> Void
 
     /// How long to wait for the archive to have what the cluster has.
     private static let archiveTimeout: Duration = .seconds(20)
@@ -268,7 +268,7 @@ private struct UndeleteWork: Sendable {
     /// - Returns: What is to be told of a key; nil where it came back.
     private static func count(
         _ key: Undeletion.Key, _ outcome: UndeleteWriter.Outcome, _ result: inout UndeleteResult
-    ) -> UndeleteNews? {
+    ) -> UndeleteEvent? {
         switch outcome {
         case .back:
             result.back += 1

@@ -17,6 +17,6 @@ extension Conditions {
 
     /// What is said of a quorum that may well be there, and is not shown to the controller.
     func withheld(_ type: String) -> Condition? {
-        self.builder.withheld.map { self.make(type, .unknown, "Refused", "\($0.member) answers: \($0.refusal.words)") }
+        self.builder.withheld.map { self.make(type, .unknown, "Refused", "\($0.member) answers: \($0.refusal.message)") }
     }
 }

@@ -21,6 +21,6 @@ extension Conditions {
         return self.make(
             "Adopting", .true, "ReplacingMembers",
             "\(gone.count) of \(members.count) members of the running cluster are replaced."
-                + (adoption?.clientsLeftWords.map { " \($0)." } ?? ""))
+                + (adoption?.remainingClientsMessage.map { " \($0)." } ?? ""))
     }
 }

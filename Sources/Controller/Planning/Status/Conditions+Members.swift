@@ -59,16 +59,16 @@ extension Conditions {
     private var lack: String? {
         let (ready, wanted) = (self.status.readyReplicas, self.builder.spec.replicas)
         guard ready != wanted || self.status.members.count != wanted else { return nil }
-        var groups: [(words: String, names: [String])] = []
+        var groups: [(message: String, names: [String])] = []
         for member in self.status.members where member.state != .ready {
-            let words = self.words(for: member)
-            if let index = groups.firstIndex(where: { $0.words == words }) {
+            let message = self.message(for: member)
+            if let index = groups.firstIndex(where: { $0.message == message }) {
                 groups[index].names.append(member.name)
             } else {
-                groups.append((words, [member.name]))
+                groups.append((message, [member.name]))
             }
         }
-        let others = groups.map { " \($0.names.joined(separator: ", ")): \($0.words)." }.joined()
+        let others = groups.map { " \($0.names.joined(separator: ", ")): \($0.message)." }.joined()
         let count =
             ready > wanted
             ? "\(ready) members are ready, and the spec wants \(wanted)." : "\(ready) of \(wanted) members are ready."
@@ -76,7 +76,7 @@ extension Conditions {
     }
 
     /// Why a member is not ready.
-    private func words(for member: MemberStatus) -> String {
+    private func message(for member: MemberStatus) -> String {
         guard let view = self.view[member.name] else { return "not known" }
         if let process = view.process, self.builder.awaitsPod(process) {
             return process.lastOutput.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
@@ -89,7 +89,7 @@ extension Conditions {
         if view.process == nil { return "without a directory" }
         if view.isLost { return DecisionBuilder.lostData }
         if !view.isRunning { return "not running" }
-        if let refusal = view.refusal { return refusal.words }
+        if let refusal = view.refusal { return refusal.message }
         if view.response == nil { return "running, without an answer" }
         if !view.isHealthy { return "without a leader" }
         return view.isLearner ? "catching up" : "starting"
@@ -120,7 +120,7 @@ extension Conditions {
             let reason = self.builder.goesBack ? "DowngradeRefused" : "UpgradeRefused"
             return self.make("AllMembersUpdated", .false, reason, refusal)
         }
-        let what = others.isEmpty ? "with older options" : "another engine than \(self.builder.engineWords), or older options"
+        let what = others.isEmpty ? "with older options" : "another engine than \(self.builder.engineDescription), or older options"
         let names = outdated.map(\.name).joined(separator: ", ")
         return self.make(
             "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")

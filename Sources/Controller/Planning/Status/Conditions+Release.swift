@@ -15,8 +15,8 @@ extension DecisionBuilder {
     /// Warns once of a release that may lose entries; the condition stays.
     mutating func reportRelease(_ members: [MemberStatus]) {
         let isKnown = self.cluster.status.conditions.contains { $0.type == Self.updateAdvised }
-        guard !isKnown, let words = Self.entryLoss(members) else { return }
-        self.event("EtcdMayLoseEntries", words, .warning)
+        guard !isKnown, let message = Self.entryLoss(members) else { return }
+        self.event("EtcdMayLoseEntries", message, .warning)
     }
 
     /// What is to be said of members whose release may lose entries; nil where there is none.

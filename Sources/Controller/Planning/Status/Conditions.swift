@@ -90,8 +90,8 @@ struct Conditions {
         if !sick.isEmpty {
             // The last is what the controller itself found.
             let names = sick.map { member in
-                let words = self.startProblem(of: member.name) ?? member.errors.last
-                return words.map { "\(member.name) (\($0))" } ?? member.name
+                let message = self.startProblem(of: member.name) ?? member.errors.last
+                return message.map { "\(member.name) (\($0))" } ?? member.name
             }
             return self.make("Degraded", .true, "UnhealthyMembers", names.joined(separator: "; "))
         }
@@ -206,7 +206,7 @@ struct Conditions {
         guard let alarms = self.builder.input.observed.alarms else {
             return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members could not be asked for their alarms.")
         }
-        let words = alarms.map { alarm in
+        let message = alarms.map { alarm in
             let name = self.view.members.first { $0.id == alarm.memberID }?.name
             // 0 where members do not agree, and none of them is known to be wrong.
             let member = alarm.memberID == 0 ? "the cluster" : name ?? String(alarm.memberID, radix: 16)
@@ -214,7 +214,7 @@ struct Conditions {
         }
         return alarms.isEmpty
             ? self.make("AlarmsActive", .false, "NoAlarm", "")
-            : self.make("AlarmsActive", .true, "AlarmRaised", words.joined(separator: "; "))
+            : self.make("AlarmsActive", .true, "AlarmRaised", message.joined(separator: "; "))
     }
 
     private func clusterIDMismatch() -> Condition {

@@ -23,9 +23,9 @@ extension DecisionBuilder {
             if previous.pid != nil { self.memory.vanished.insert(member.name) }
             guard let ending = process.ending, self.memory.vanished.remove(member.name) != nil else { continue }
             let time = ending.ranFor.map { " It had run for \($0.roundedText)." } ?? ""
-            let words = process.lastOutput.map { $0.prefix(500) } ?? "no controller saw how"
+            let message = process.lastOutput.map { $0.prefix(500) } ?? "no controller saw how"
             self.event(
-                "MemberEnded", "The process of \(member.name) ended: \(words).\(time)", .warning,
+                "MemberEnded", "The process of \(member.name) ended: \(message).\(time)", .warning,
                 series: "\(member.name) \(ending.how ?? "")")
         }
     }

@@ -122,12 +122,12 @@ extension DecisionBuilder {
             member.raftIndex = response.raftIndex
             member.raftTerm = response.raftTerm
             member.errors = response.errors
-        } else if let failure = view.refusal?.words ?? view.adopted?.failure
+        } else if let failure = view.refusal?.message ?? view.adopted?.failure
             ?? self.input.observed.probes.first(where: { $0.name == view.name })?.failure
         {
             member.errors = [failure]
-        } else if let words = view.process?.lastOutput, view.process?.pid == nil {
-            member.errors = [words]
+        } else if let message = view.process?.lastOutput, view.process?.pid == nil {
+            member.errors = [message]
         }
         if view.response == nil, view.name == self.jobs.defragmentingMember { member.errors.append("it is being defragmented") }
         member.isUnreachable = self.memory.reportedUnreachable[view.name] == true

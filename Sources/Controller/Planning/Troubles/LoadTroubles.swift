@@ -31,12 +31,12 @@ extension TroubleKind {
         advice: "Give members more CPU, or let clients ask for less: shorter ranges, fewer writes, fewer watches of the "
             + "same keys.",
         read: { history in
-            let readings = Strain.all.map { $0.read(history) }
+            let readings = OverloadSign.all.map { $0.read(history) }
             return readings.first(where: \.isHeld) ?? readings.first { $0 == .early } ?? .missing
         },
         judge: { view in
             var found: FoundTrouble?
-            for strain in Strain.all where found == nil {
+            for strain in OverloadSign.all where found == nil {
                 let strained = view.values(strain.read).filter { $0.value >= strain.limit * view.margin }
                 guard let worst = strained.worst else { continue }
                 found = FoundTrouble(
@@ -46,7 +46,7 @@ extension TroubleKind {
             guard let found else { return nil }
             // Then it is told of by what causes it.
             if Self.causes.contains(where: { $0.detect(view.input) != nil }) { return nil }
-            guard found.reason == Strain.failedProposals else { return found.withElections(view.input) }
+            guard found.reason == OverloadSign.failedProposals else { return found.withElections(view.input) }
             // Writes fail while there is no leader, whatever clients ask for.
             let isLeaderless = view.input.elections >= TroubleInput.maxElections || view.input.lacksQuorum
             return isLeaderless && !view.wasTrue ? nil : found
@@ -57,7 +57,7 @@ extension TroubleKind {
 }
 
 /// A sign that a member does not keep up.
-private struct Strain: Sendable {
+private struct OverloadSign: Sendable {
     var reason: String
     /// In a minute, but for what waits.
     var limit: Double
@@ -68,26 +68,26 @@ private struct Strain: Sendable {
 
     static let all = [
         // One a second. A few are late on every busy machine, and followers wait for ten.
-        Strain(
+        OverloadSign(
             reason: "LateHeartbeats", limit: 60, read: { history in history.rate { $0.lateHeartbeats } },
             message: {
                 "\($0) sent \($1) heartbeats a minute too late, though its disk is quick: it lacks CPU. See what takes it, "
                     + "with top on its machine, and give members more"
             }),
         // Five a second, as in etcd's own alert.
-        Strain(
+        OverloadSign(
             reason: Self.failedProposals, limit: 300, read: { history in history.rate { $0.failedProposals } },
             message: {
                 "\($1) writes a minute fail on \($0): more come than the cluster can take. Let clients write less at once, and "
                     + "see the member's log"
             }),
-        Strain(
+        OverloadSign(
             reason: "PendingProposals", limit: 1000, read: { history in history.level { $0.pendingProposals } },
             message: {
                 "\($1) writes wait on \($0) all the time: more come than the cluster can take. Let clients write less at once, "
                     + "or give members more CPU and quicker disks"
             }),
-        Strain(
+        OverloadSign(
             reason: "SlowApplies", limit: 30, read: { history in history.rate { $0.slowApplies } },
             message: {
                 "\($1) requests a minute take \($0) longer than 100 ms to apply: large ranges and transactions, or a lack of "

@@ -143,10 +143,10 @@ extension TroubleView {
     ///   - used: What grows.
     ///   - end: What it must not reach.
     ///   - others: Members that are not looked at.
-    ///   - words: Of the member, the growth in an hour, and the seconds that are left.
+    ///   - message: Of the member, the growth in an hour, and the seconds that are left.
     fileprivate func forecast(
         _ used: (MemberMetrics) -> Double?, end: (MemberMetrics) -> Double?, besides others: [String] = [],
-        _ words: (String, Double, Double) -> FoundTrouble
+        _ message: (String, Double, Double) -> FoundTrouble
     ) -> FoundTrouble? {
         var first: (member: String, growth: Double, left: Double)?
         for (member, history) in self.input.current where !others.contains(member) {
@@ -157,7 +157,7 @@ extension TroubleView {
                 if left <= horizon, left < first?.left ?? .infinity { first = (member, growth.rate * 3600, left) }
             }
         }
-        return first.map { words($0.member, $0.growth, $0.left) }
+        return first.map { message($0.member, $0.growth, $0.left) }
     }
 }
 

@@ -53,7 +53,7 @@ extension EtcdCluster: ShownResource {
             if condition.status == .true { return .word("True") }
             return .word(condition.reason, condition.reason == "Differs" ? .notice : .bad)
         },
-        Row("Engine", "What its members run.", commands: .wide, api: .wide) { cluster, _ in .word(cluster.engineWords) },
+        Row("Engine", "What its members run.", commands: .wide, api: .wide) { cluster, _ in .word(cluster.engineDescription) },
         Row("Cluster ID", "The id that its members agreed on.", commands: .wide, api: .wide) { cluster, _ in
             .text(cluster.status.clusterID)
         },

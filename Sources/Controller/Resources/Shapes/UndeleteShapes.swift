@@ -20,8 +20,8 @@ extension UndeleteRequest: Fielded, Documented {
     public init(document: Node, file: String) throws(SpecErrors) { self = try Self.read(stored: document, file: file) }
 }
 
-extension UndeleteNews: Fielded, Documented {
-    package static var blank: UndeleteNews { UndeleteNews() }
+extension UndeleteEvent: Fielded, Documented {
+    package static var blank: UndeleteEvent { UndeleteEvent() }
 
     package mutating func fields(_ list: inout Fields) {
         list.acceptUnknownFromStore()

@@ -85,7 +85,7 @@ struct Elections: Sendable {
         _ request: LeaderRequest, as who: Credentials?, send: @escaping @Sendable (LeaderResponse) async -> Bool
     ) async throws(GRPCStatus) {
         let queue = KeyQueue(self.calls, as: who, name: request.name)
-        let news = LeaderNews(send)
+        let news = LeaderUpdates(send)
         while !news.isOver {
             let response = try await self.calls.range(queue.request(), as: who)
             var leader = response.kvs.first.map { LeaderResponse(header: response.header, kv: $0) }
@@ -114,8 +114,8 @@ struct Elections: Sendable {
     }
 }
 
-/// What an observer is told, and whether it still listens.
-private final class LeaderNews: Sendable {
+/// The leader changes to send to an observer of an election, and whether it is still connected.
+private final class LeaderUpdates: Sendable {
     private let send: @Sendable (LeaderResponse) async -> Bool
     private let state = Mutex<(isOver: Bool, kept: LeaderResponse?)>((false, nil))
 

@@ -22,9 +22,9 @@ final class DiskMeter: Sendable {
     private let state = Mutex<(stats: Stats, commit: Commit?)>((Stats(), nil))
 
     /// Told of syncs that took long.
-    private let note: @Sendable (Chronicle.Event) -> Void
+    private let note: @Sendable (MemberEventLog.Event) -> Void
 
-    init(_ clock: any WallClock, note: @escaping @Sendable (Chronicle.Event) -> Void = { _ in }) {
+    init(_ clock: any WallClock, note: @escaping @Sendable (MemberEventLog.Event) -> Void = { _ in }) {
         self.clock = clock
         self.note = note
     }
@@ -45,7 +45,7 @@ final class DiskMeter: Sendable {
         let begin = self.clock.uptime()
         try body()
         let end = self.clock.uptime()
-        if end - begin >= Chronicle.slowSync { self.note(.synced(kind == .log ? .log : .database, took: end - begin)) }
+        if end - begin >= MemberEventLog.slowSync { self.note(.synced(kind == .log ? .log : .database, took: end - begin)) }
         self.state.withLock { state in
             switch kind {
             case .log: state.stats.logSync.observe(end - begin)

@@ -46,7 +46,7 @@ enum MemberMessage: Sendable {
     /// What came of a step of a defragmentation.
     case defragmented(Result<BoltCopy, StoreError>)
     /// Something that the log may tell of.
-    case noted(Chronicle.Event)
+    case noted(MemberEventLog.Event)
     case tick
     /// The member is about to end: it hands over what it leads, and then answers.
     case resign(@Sendable () -> Void)

@@ -18,7 +18,7 @@ struct MemberThread: ~Copyable {
     private var leaderless = LeaderlessStreams()
     let server: HTTPServer
     private let clock: any WallClock
-    private var chronicler: Chronicler
+    private var eventLogger: MemberEventLogger
     private var watches: [StreamID: StreamCall] = [:]
     private var keepAlives: [StreamID: KeepAliveStream] = [:]
     private var paused: Set<StreamID> = []
@@ -46,10 +46,10 @@ struct MemberThread: ~Copyable {
 
     init(
         _ core: consuming MemberCore, _ services: MemberServices, _ server: HTTPServer,
-        _ transport: PeerTransport, _ clock: any WallClock, _ chronicler: Chronicler
+        _ transport: PeerTransport, _ clock: any WallClock, _ eventLogger: MemberEventLogger
     ) {
         self.core = core
-        self.chronicler = chronicler
+        self.eventLogger = eventLogger
         self.mailbox = services.mailbox
         self.leader = services.leader
         self.users = services.users
@@ -106,7 +106,7 @@ struct MemberThread: ~Copyable {
         let (uptime, transport) = (self.clock.uptime(), self.transport)
         self.endLeaderless(uptime, &events, &batch)
         let effects = try self.core.turn(events, uptime: uptime, now: self.clock.now()) { transport.send($0) }
-        self.chronicler.write(self.core, effects, uptime)
+        self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)
         self.users.show(self.core.isAuthEnabled)
         if effects.hasNewMembers { transport.update(self.core) }
@@ -170,9 +170,9 @@ struct MemberThread: ~Copyable {
             events.append(.contact(id, isThere: isThere))
         case .resign(let reply): events.append(.resign(self.caller { _ in reply() }))
         case .snapshotSent(let id, let succeeded):
-            self.chronicler.write(.snapshotEnded(id, succeeded: succeeded), self.clock.uptime())
+            self.eventLogger.write(.snapshotEnded(id, succeeded: succeeded), self.clock.uptime())
             events.append(.snapshotSent(id, succeeded: succeeded))
-        case .noted(let event): self.chronicler.write(event, self.clock.uptime())
+        case .noted(let event): self.eventLogger.write(event, self.clock.uptime())
         case .removedByPeers: throw .removed
         case .peerRequest(let request, let body, let respond): self.handle(request, body, respond, &events)
         case .forwarded(let forward, let result): self.handle(forward, result, &batch)

@@ -24,7 +24,7 @@ enum PeerFailure {
     /// What came of asking a peer for a stream, where it gave none; nil where that says nothing of the connection.
     static func event(
         _ outcome: PeerOutcome, _ peer: UInt64, _ clusterID: UInt64, _ channel: any Channel
-    ) -> Chronicle.Event? {
+    ) -> MemberEventLog.Event? {
         let reason: String
         switch outcome {
         case .accepted, .removed: return nil

@@ -15,7 +15,7 @@ final class PeerTransport: Sendable {
     let mailbox: Mailbox<MemberMessage>
     let meter: PeerMeter
     private let context: PeerContext
-    private let book: PeerBook
+    private let book: PeerDirectory
     private let files: SnapshotFiles
     private let disk: any Disk
     private let group: any EventLoopGroup
@@ -51,7 +51,7 @@ final class PeerTransport: Sendable {
             endpoint: endpoint, advertised: configuration.initialAdvertisePeerURLs, mailbox: mailbox, dialer: security.dialer,
             loop: loop, meter: meter)
         self.security = security
-        self.book = PeerBook(
+        self.book = PeerDirectory(
             memberID: identity.memberID, version: PeerVersion(configuration.level, cluster: nil, storage: nil), remotes: remotes
         )
         self.files = MemberDirectory(configuration, disk).snapshots
@@ -234,7 +234,7 @@ final class PeerTransport: Sendable {
         let peers = self.book.peers()
         let decision = self.context.endpoint.decide(
             request, isPeer: { peers[$0] != nil }, isRemoved: { page.removed.contains($0) })
-        if let event = Chronicle.Event(request, decision) { self.mailbox.send(.noted(event)) }
+        if let event = MemberEventLog.Event(request, decision) { self.mailbox.send(.noted(event)) }
         if let remote = decision.remote, self.book.add(remote) { self.renew() }
         return decision
     }

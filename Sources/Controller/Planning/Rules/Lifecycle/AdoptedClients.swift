@@ -7,7 +7,7 @@ internal import Resources
 
 extension AdoptionStatus {
     /// Who would be without etcd if the old members were gone: a sentence without its full stop; nil where nobody is known.
-    var clientsLeftWords: String? {
+    var remainingClientsMessage: String? {
         guard !self.clientsLeft.isEmpty else { return nil }
         let (named, more) = (self.clientsLeft.prefix(5), self.clientsLeft.count - 5)
         let names = named.joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
@@ -17,7 +17,7 @@ extension AdoptionStatus {
 
 extension DecisionBuilder {
     /// See ``AdoptionStatus/clientsLeftWords``.
-    var clientsLeft: String? { self.status.adoption?.clientsLeftWords }
+    var clientsLeft: String? { self.status.adoption?.remainingClientsMessage }
 
     /// Notes who is connected to old members, if somebody looked.
     mutating func followClients() {

@@ -94,7 +94,7 @@ extension DecisionBuilder {
         guard let approved = wanted.clusterID.flatMap({ UInt64($0, radix: 16) }), approved == membership.clusterID else {
             let reason =
                 wanted.clusterID.map { "\($0) is approved, and \(id) answers there" }
-                ?? "nobody has approved it: \(Self.words(for: seen, membership))"
+                ?? "nobody has approved it: \(Self.message(for: seen, membership))"
             return self.withholdAdoption(reason, until: "spec.bootstrap.adopt.clusterID is \"\(id)\"")
         }
         return self.beginAdoption(of: wanted, seen, membership)
@@ -114,12 +114,12 @@ extension DecisionBuilder {
         let id = String(membership.clusterID, radix: 16)
         (self.status.clusterID, self.status.token, self.status.adoption) = (id, self.newToken(), adoption)
         self.followClients()
-        self.event("AdoptionBegan", "\(self.name) takes over the cluster \(id): \(Self.words(for: seen, membership)).")
+        self.event("AdoptionBegan", "\(self.name) takes over the cluster \(id): \(Self.message(for: seen, membership)).")
         return self.wait("The cluster \(id) is taken over, one member at a time.", for: .milliseconds(10))
     }
 
     /// `3 members (a, b, c) with etcd 3.5.1`
-    private static func words(for seen: AdoptedObservation, _ membership: ObservedMembership) -> String {
+    private static func message(for seen: AdoptedObservation, _ membership: ObservedMembership) -> String {
         let count = membership.members.count == 1 ? "one member" : "\(membership.members.count) members"
         let names = membership.members.map { $0.name.isEmpty ? String($0.id, radix: 16) : $0.name }
         let releases = Set(seen.members.compactMap { $0.status?.version }.filter { !$0.isEmpty }).sorted()

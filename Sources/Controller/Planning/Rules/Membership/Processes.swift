@@ -31,9 +31,9 @@ extension DecisionBuilder {
             } else {
                 waiting = true
                 self.exitedMembers.insert(member.name)
-                let words = process.lastOutput.map { ": \($0)" } ?? ""
+                let message = process.lastOutput.map { ": \($0)" } ?? ""
                 self.block(
-                    "Start \(member.name)", "it ended by itself\(words)", until: "it is started again after a pause",
+                    "Start \(member.name)", "it ended by itself\(message)", until: "it is started again after a pause",
                     isTransient: true)
             }
         }
@@ -119,7 +119,7 @@ extension DecisionBuilder {
         let changesEngine = self.changesEngine
         let what =
             changesEngine
-            ? "Restart as \(self.engineWords)"
+            ? "Restart as \(self.engineDescription)"
             : due.contains { self.hasOtherOptions($0) } ? "Restart with new options" : Self.restartOrdered
         if changesEngine, let refusal = self.versionRefusal ?? self.input.observed.engineRefusal {
             self.block(
@@ -182,8 +182,8 @@ extension DecisionBuilder {
         let (changes, why) =
             if self.runsOtherEngine(member), start.engine == self.wantedEngine {
                 (
-                    "as \(self.engineWords)",
-                    "\(member.name) runs \(self.words(of: member)); the spec says \(self.engineWords). Its data stays."
+                    "as \(self.engineDescription)",
+                    "\(member.name) runs \(self.message(of: member)); the spec says \(self.engineDescription). Its data stays."
                 )
             } else if self.hasOtherOptions(member) {
                 ("with new options", "\(member.name) is restarted with the options of the spec.")
@@ -203,10 +203,10 @@ extension DecisionBuilder {
     }
 
     /// `Native 3.5`
-    var engineWords: String { "\(self.wantedEngine.type.rawValue) \(self.wantedEngine.version)" }
+    var engineDescription: String { "\(self.wantedEngine.type.rawValue) \(self.wantedEngine.version)" }
 
     /// What a member runs: `Etcd 3.5.1`
-    private func words(of member: MemberView) -> String {
+    private func message(of member: MemberView) -> String {
         [member.process?.engine?.rawValue, member.response?.version].compactMap { $0 }.joined(separator: " ")
     }
 

@@ -13,8 +13,8 @@ extension DecisionBuilder {
 
     /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
     var withheld: (member: String, refusal: Refusal)? {
-        if !self.view.isQuorate, let leader = self.view.leader, let words = self.input.observed.userRefusal {
-            return (leader, .user(words))
+        if !self.view.isQuorate, let leader = self.view.leader, let message = self.input.observed.userRefusal {
+            return (leader, .user(message))
         }
         guard !self.view.isServing, let member = self.view.voters.first(where: { $0.refusal != nil }),
             let refusal = member.refusal
@@ -30,8 +30,8 @@ extension DecisionBuilder {
             member.refusal.map { (member: member.name, refusal: $0) }
         }
         guard let (member, refusal) = serving ?? self.withheld else { return nil }
-        self.block("Everything but starting members", "\(member): \(refusal.words)", until: self.remedy(for: refusal))
-        return self.wait("\(member) answers, but the controller cannot read its status: \(refusal.words).", for: .seconds(1))
+        self.block("Everything but starting members", "\(member): \(refusal.message)", until: self.remedy(for: refusal))
+        return self.wait("\(member) answers, but the controller cannot read its status: \(refusal.message).", for: .seconds(1))
     }
 
     private func remedy(for refusal: Refusal) -> String {
@@ -60,7 +60,7 @@ extension DecisionBuilder {
         // Without a quorum nobody can log in. Afterwards the controller can: it has root's password.
         if case .user = refusal, let root = self.input.observed.root, root.login != .refused { return nil }
         self.block(
-            "Restore", "\(member.name) runs, and refuses the controller: \(refusal.words)",
+            "Restore", "\(member.name) runs, and refuses the controller: \(refusal.message)",
             until: "it lets the controller in, or a person restores the cluster")
         return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
     }

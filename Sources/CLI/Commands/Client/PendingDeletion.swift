@@ -1,0 +1,74 @@
+internal import Platform
+internal import Rendering
+internal import Resources
+
+/// Waits for a deleted object until the controller has finalized it.
+struct PendingDeletion: Sendable {
+    enum State: Sendable, Hashable {
+        case gone
+        /// What it still waits for, in a few words.
+        case going(String)
+        /// The same, where nobody knows whether that ever comes.
+        case stays(String)
+    }
+
+    /// `etcdcluster/orders`
+    let reference: String
+    /// Waits for the end, too.
+    let waitCommand: String
+    private let look: @Sendable () async throws -> State
+
+    init<Object: NamedObject>(of object: Object, in context: Context) {
+        self.reference = object.reference
+        let (client, name, uid) = (context.client, object.metadata.name, object.metadata.uid)
+        let place = client.namespace.flatMap { $0 == "default" ? nil : " -n \($0)" } ?? ""
+        self.waitCommand = "quorate wait \(Object.shortName)/\(name)\(place) --for=delete --timeout 10m"
+        self.look = {
+            do {
+                let seen = try await client.get(Object.self, name)
+                // What has its name then is another one.
+                return seen.metadata.uid == uid ? Self.state(of: seen) : .gone
+            } catch let error as RefusedRequest where error.code == 404 {
+                return .gone
+            }
+        }
+    }
+
+    /// Follows it until it is gone, or `deadline`, by the clock's uptime, has come. What it waits for is told as it changes.
+    func end(by deadline: Duration, in context: Context) async throws -> State {
+        var progress = Progress(context: context, title: self.reference)
+        while true {
+            let state = try await self.look()
+            guard case .going(let what) = state else { return state }
+            progress.show("Deleting", what)
+            guard context.clock.uptime() < deadline else { return state }
+            try await context.clock.sleep(for: Progress.interval)
+        }
+    }
+
+    /// How far the deletion of an object is that is still there.
+    static func state(of object: some NamedObject) -> State {
+        switch object {
+        case let cluster as EtcdCluster: .going(cluster.deletionStep)
+        case let host as EtcdHost where !host.status.ready:
+            .stays("it does not answer, and stays listed until it does and has no members; another machine can have its name")
+        case let host as EtcdHost where host.status.members > 0:
+            .going("\(Human.count(host.status.members, "member")) to move to other machines")
+        case is EtcdHost: .going("it has no members any more")
+        default: .going("it waits for its finalizers: \(object.metadata.finalizers.joined(separator: ", "))")
+        }
+    }
+}
+
+extension EtcdCluster {
+    /// What its deletion waits for, and cannot have now.
+    var deletionObstacle: BlockedAction? { self.status.blocked.first { $0.action == "Delete" } }
+
+    fileprivate var deletionStep: String {
+        if let obstacle = self.deletionObstacle { return "\(obstacle.reason); that waits until \(obstacle.unblockedWhen)" }
+        let running = self.status.members.count { $0.pid != nil }
+        guard running > 0 else { return "no member runs any more" }
+        let first = self.status.operation?.step == "Snapshot" ? "a last snapshot is taken, then there are " : ""
+        return "\(first)\(Human.count(running, "member")) to stop"
+    }
+}

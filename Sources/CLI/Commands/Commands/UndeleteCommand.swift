@@ -1,0 +1,134 @@
+internal import ArgumentParser
+internal import Domain
+internal import NIOHTTP1
+internal import Platform
+internal import Rendering
+internal import Resources
+
+/// `restore NAME --prefix PREFIX`: deleted keys come back into the running cluster, and nothing else changes.
+struct UndeleteOptions: ParsableArguments {
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Bring back only the missing keys with this prefix, while the cluster runs.",
+            discussion: """
+                Keys that are there stay as they are, with whatever was written to them since. "" stands for all keys.
+                """, valueName: "prefix"))
+    var prefix: String?
+
+    @Option(name: .long, help: ArgumentHelp("With --prefix: leave out keys that a later revision deleted.", valueName: "n"))
+    var deletedUntil: Int64?
+
+    @Flag(name: .long, help: "With --prefix: also bring back keys whose lease has ended, without a lease.")
+    var endedLeases = false
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("With --prefix and --approve: write only if this is still the list that was shown.", valueName: "id")
+    )
+    var list: String?
+
+    var isGiven: Bool { self.prefix != nil }
+
+    func validate() throws {
+        guard self.isGiven || (self.deletedUntil == nil && !self.endedLeases && self.list == nil) else {
+            throw ValidationError("--deleted-until, --ended-leases and --list are for keys that come back; give --prefix too.")
+        }
+        if let deletedUntil, deletedUntil < 1 { throw ValidationError("--deleted-until is 1 or more.") }
+    }
+}
+
+/// Requests the list of missing keys, shows it, and restores them after approval.
+struct UndeleteCommand {
+    let options: UndeleteOptions
+    let cluster: String
+    /// As given on the command line.
+    let from: String?
+    let moment: RestoreTargetOptions
+    let isApproved: Bool
+    let server: ServerOptions
+
+    private var order: UndeleteRequest {
+        var order = UndeleteRequest(
+            prefix: self.options.prefix ?? "", target: self.moment.target, from: self.from.map(RestoreSource.uri))
+        order.takesEndedLeases = self.options.endedLeases
+        order.deletedUntil = self.options.deletedUntil
+        order.isApproved = self.isApproved
+        order.list = self.options.list
+        return order
+    }
+
+    func run(in context: Context) async throws {
+        var (keys, progress) = ([UndeleteKey](), Progress(context: context, title: self.cluster))
+        var findings: UndeleteFindings?
+        var result: UndeleteResult?
+        var failure: UndeleteFailure?
+        if self.isApproved, self.options.list == nil, let moment = self.moment.toTime, let ago = moment.ago {
+            context.note("\(Human.age(ago.duration)) ago is \(moment.time.rfc3339), counted from now.\n")
+        }
+        try await context.client.undelete(self.order, in: self.cluster) { news in
+            if let key = news.key { keys.append(key) }
+            if let step = news.progress { progress.show(step.phase, UndeleteView.share(step)) }
+            if let note = news.note { progress.show("Waiting", note) }
+            if let found = news.findings {
+                findings = found
+                context.print(UndeleteView.list(keys, found, in: self.order, style: context.terminal.style))
+                keys = []
+            }
+            (result, failure) = (news.result ?? result, news.failure ?? failure)
+        }
+        if let result, let findings { return try self.report(result, keys, findings, in: context) }
+        if let failure {
+            let hint = findings.map { "\nTo write the keys of this list:  \(self.approval(of: $0.list))" } ?? ""
+            throw CommandError(failure.isRefusal ? .unsafe : .failed, failure.message + (failure.isRefusal ? hint : ""))
+        }
+        guard let findings else { throw CommandError(.failed, "the controller broke off; nothing was written") }
+        guard !findings.list.isEmpty else { return }
+        guard !self.isApproved else {
+            throw CommandError(.failed, "the controller broke off; the same command brings back what is still missing")
+        }
+        throw CommandError.preview("Nothing was written. To write these keys:  \(self.approval(of: findings.list))")
+    }
+
+    private func report(
+        _ result: UndeleteResult, _ keys: [UndeleteKey], _ findings: UndeleteFindings, in context: Context
+    ) throws(CommandError) {
+        context.print(UndeleteView.report(result, keys, style: context.terminal.style))
+        guard result.failed + result.untried > 0 else { return }
+        let reason = result.stopped.map { ": \($0)" } ?? ""
+        throw CommandError(
+            .failed,
+            "\(Human.count(Int(result.failed + result.untried), "key")) not written\(reason)\n"
+                + "What came back stays. The same command without --list goes on with the rest.")
+    }
+
+    /// The command that writes exactly what was shown.
+    private func approval(of list: String) -> String {
+        var words = ["quorate", "restore", self.cluster, "--prefix", self.options.prefix ?? ""]
+        if let from { words += ["--from", from] }
+        if let revision = self.moment.toRevision { words += ["--to-revision", String(revision)] }
+        if let moment = self.moment.toTime { words += ["--to-time", moment.time.rfc3339] }
+        if let key = self.moment.beforeDelete { words += ["--before-delete", key] }
+        if let until = self.options.deletedUntil { words += ["--deleted-until", String(until)] }
+        if self.options.endedLeases { words.append("--ended-leases") }
+        return (words + self.server.words + ["--approve", "--list", list]).map(Self.quoted).joined(separator: " ")
+    }
+
+    /// A word as a shell takes it for one.
+    static func quoted(_ word: String) -> String {
+        let plain = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:@%+=,")
+        guard word.isEmpty || !word.allSatisfy(plain.contains) else { return word }
+        return "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+    }
+}
+
+extension ControllerClient {
+    /// Has missing keys found, and written where that is approved.
+    func undelete(_ order: UndeleteRequest, in cluster: String, receive: (UndeleteEvent) throws -> Void) async throws {
+        let path = self.path(EtcdCluster.plural, cluster, "undelete")
+        try await self.follow(.POST, path, body: order.json()) { line in
+            try receive(Codec.news(line))
+            return true
+        }
+    }
+}

@@ -1,0 +1,198 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+/// Decides what to do with one object after its spec files were read. Pure: the caller stores the record together with the
+/// object.
+struct SpecFileDecision<Object: AdmittedResource> {
+    /// All that the decision depends on.
+    struct Question {
+        var existing: Object?
+        var record: SpecRecord
+        /// Of all files, those that are about the object.
+        var documents: [ManifestDocument]
+        var machine: String
+        /// Whether the files are only to be known: an earlier version may have followed them already.
+        var isNoted: Bool
+        var now: Timestamp
+        var uid: String
+        /// Why the new object cannot be where it wants to be.
+        var refusal: SpecErrors?
+    }
+
+    enum Action: Hashable {
+        case nothing
+        case created
+        /// The fields that the file says otherwise than before.
+        case changed([String])
+        /// There is no such object, and the file is no reason to make one.
+        case leftOut
+        /// The object is being deleted: the new one is made when it is gone.
+        case postponed
+    }
+
+    var record: SpecRecord
+    var object: Object?
+    var problem: SpecFileNote.Problem?
+    var deed = Action.nothing
+
+    static func decide(_ question: Question) -> SpecFileDecision {
+        var turn = SpecFileDecision(record: question.record, object: question.existing)
+        guard let first = question.documents.first else {
+            turn.object?.metadata.annotations[SpecFileNote.annotation] = nil
+            return turn
+        }
+        let (document, problem) = self.choose(question)
+        if let document {
+            turn.follow(document, question)
+        } else if question.isNoted {
+            // An earlier version followed them both. What it did is not done again when one of them goes.
+            for document in question.documents where document.resource != nil {
+                _ = turn.record.hear(document.statement, in: document.file, on: question.machine, isNoted: true)
+            }
+        }
+        turn.problem = turn.problem ?? problem
+        turn.annotate(document ?? first)
+        return turn
+    }
+
+    // MARK: Which file counts
+
+    private static func choose(_ question: Question) -> (ManifestDocument?, SpecFileNote.Problem?) {
+        let documents = question.documents
+        guard documents.count > 1 else {
+            return documents[0].resource == nil
+                ? (nil, self.rejected(documents[0].errors.map(\.description))) : (documents[0], nil)
+        }
+        let places = documents.map(\.place).joined(separator: " and ")
+        let subject = "\(documents[0].identity) is in \(places)"
+        // People copy a spec before they change it. The copy says nothing that the spec did not say before.
+        let file = question.record.word(of: question.machine)?.file
+        let own = documents.filter { $0.file == file }
+        let others = documents.filter { $0.file != file }
+        if own.count == 1, own[0].resource != nil,
+            others.allSatisfy({ $0.resource != nil && question.record.knows($0.statement) })
+        {
+            let message =
+                "\(subject). Only \(own[0].file) is used, since the other is an earlier version of it: "
+                + "remove the copy, or move it elsewhere."
+            return (own[0], SpecFileNote.Problem(reason: "Duplicate", message: message))
+        }
+        let message = "\(subject). Neither is used, and nothing changes: keep one of them."
+        return (nil, SpecFileNote.Problem(reason: "Duplicate", message: message))
+    }
+
+    // MARK: Following it
+
+    private mutating func follow(_ document: ManifestDocument, _ question: Question) {
+        let says = document.statement
+        let isRefusedAlready = self.record.word(of: question.machine)?.refused == says
+        let isOldOrder = Object.isOrder && self.record.knows(order: says)
+        var heard = self.record
+        let verdict = heard.hear(says, in: document.file, on: question.machine, isNoted: question.isNoted)
+        guard case .news(let before) = verdict else {
+            if question.existing == nil, heard != self.record { self.deed = .leftOut }
+            self.record = heard
+            return
+        }
+        guard let existing = question.existing else {
+            // What was refused was meant for an object that somebody has deleted since. An order counts once.
+            guard !isRefusedAlready, !isOldOrder else {
+                self.record = heard
+                self.deed = .leftOut
+                return
+            }
+            return self.create(document, heard, question)
+        }
+        guard existing.metadata.deletionTimestamp == nil else {
+            self.deed = .postponed
+            return
+        }
+        do {
+            if let refusal = question.refusal { throw refusal }
+            let wanted = try Object(document: says.changing(existing.document, since: before), file: "")
+            let object = try Admission.replace(existing, with: before == nil ? wanted.keepingStore(of: existing) : wanted)
+            self.deed = object == existing ? .nothing : .changed(says.changes(since: before))
+            self.record = heard
+            self.object = object
+        } catch {
+            self.problem = Self.rejected(error, document)
+            // An order that was refused must not be carried out on another day.
+            if Object.isOrder { self.record = heard } else { self.record.refuse(says, in: document.file, on: question.machine) }
+        }
+    }
+
+    private mutating func create(_ document: ManifestDocument, _ heard: SpecRecord, _ question: Question) {
+        guard let desired = document.resource?.value as? Object else { return }
+        if let refusal = question.refusal {
+            self.problem = Self.rejected(refusal, document)
+            if Object.isOrder { self.record = heard }
+            return
+        }
+        self.object = Admission.create(desired, now: question.now, uid: question.uid)
+        self.record = heard
+        self.deed = .created
+    }
+
+    // MARK: Telling
+
+    /// An event names this many errors of a file, and the number of the others.
+    private static var errorsShown: Int { 5 }
+
+    private static func rejected(
+        _ errors: [String], _ end: String = "Nothing is changed until the file is right."
+    ) -> SpecFileNote.Problem {
+        let shown = errors.prefix(self.errorsShown).joined(separator: "; ")
+        let more = errors.count > self.errorsShown ? "; and \(errors.count - self.errorsShown) more" : ""
+        return SpecFileNote.Problem(reason: "SpecRejected", message: "\(shown)\(more). \(end)")
+    }
+
+    /// Errors of a change that was refused name fields; the file says where those are.
+    private static func rejected(_ error: any Error, _ document: ManifestDocument) -> SpecFileNote.Problem {
+        let errors: [SpecError]
+        switch error {
+        case let refused as SpecErrors: errors = refused.errors
+        case AdmissionError.invalid(let refused): errors = refused.errors
+        default: return self.rejected(["\(document.place): \(error)"])
+        }
+        let note = SpecFileNote(file: document.file, line: document.line, lines: document.lines)
+        let texts = errors.map { "\(note.file):\(note.line(of: $0.path)): \($0.path): \($0.message)" }
+        return Object.isOrder ? self.rejected(texts, "Nothing is done; a new order needs a new name.") : self.rejected(texts)
+    }
+
+    private mutating func annotate(_ document: ManifestDocument) {
+        guard self.object != nil else { return }
+        var note = SpecFileNote(file: document.file, line: document.line, problem: self.problem)
+        if Object.self == EtcdCluster.self, document.resource != nil {
+            note.spec = document.statement.spec
+            note.lines = document.lines.filter { $0.key.hasPrefix("spec.") }
+        }
+        self.object?.metadata.annotations[SpecFileNote.annotation] = note.text
+    }
+}
+
+extension AdmittedResource {
+    /// Whether it asks for something to be done once.
+    static var isOrder: Bool { Self.self == EtcdSnapshot.self || Self.self == EtcdRestore.self }
+
+    /// A cluster that was recovered from a copy of its backup store stays with the copy when its spec file is first read: the
+    /// file still names the original store.
+    fileprivate func keepingStore(of existing: Self) -> Self {
+        guard var cluster = self as? EtcdCluster, let existing = existing as? EtcdCluster, let backup = existing.spec.backup,
+            RecoveredStore.isUsed(by: existing)
+        else { return self }
+        cluster.spec.backup?.store = backup.store
+        return cluster as? Self ?? self
+    }
+}
+
+extension AnyResource {
+    fileprivate var value: any Resource {
+        switch self {
+        case .cluster(let cluster): cluster
+        case .snapshot(let snapshot): snapshot
+        case .restore(let restore): restore
+        case .drill(let drill): drill
+        }
+    }
+}

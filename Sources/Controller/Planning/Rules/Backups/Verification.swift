@@ -1,0 +1,152 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+/// Snapshots are put to the proof by a schedule: most often the newest, and each older one in its turn.
+extension DecisionBuilder {
+    /// Of so many proofs by the schedule one is of an older snapshot, where the newest is always a new one.
+    private static let olderEach: Int64 = 4
+    /// More proofs are not kept in the status.
+    private static let keptVerifications = 64
+    /// Where one snapshot after the other is damaged, no more than this are taken for it.
+    private static let snapshotPause: Duration = .seconds(3600)
+
+    // MARK: What came of it
+
+    /// Takes down what came of the proof that was under way.
+    mutating func followVerification() {
+        guard self.spec.backup?.verification != nil else {
+            self.status.backup.verification = nil
+            return
+        }
+        var known = self.status.backup.verification ?? VerificationStatus()
+        if let snapshots = self.input.observed.snapshots?.snapshots {
+            let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
+            known.proofs.removeAll { !names.contains($0.snapshot) && $0 != damage }
+        }
+        if let done = self.memory.verificationResult, done.request == known.underWay {
+            let proof = done.result
+            known.underWay = nil
+            self.tell(proof, known)
+            known.proofs.removeAll { $0.snapshot == proof.snapshot }
+            known.proofs.append(proof)
+            // The catalog needs what was found damaged for as long as the snapshot is there.
+            while known.proofs.count > Self.keptVerifications,
+                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage })
+            {
+                known.proofs.remove(at: index)
+            }
+        }
+        let isNew = known.proofs != self.status.backup.verification?.proofs ?? []
+        self.status.backup.verification = known
+        if isNew { self.catalog = BackupCatalog(self.input.observed, self.status) }
+    }
+
+    /// Tells of a proof, and asks for a new snapshot where one is damaged.
+    private mutating func tell(_ proof: SnapshotVerification, _ known: VerificationStatus) {
+        if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.message).") }
+        if proof.result == .unknown { self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning) }
+        if proof.result == .damaged { self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning) }
+        for segment in proof.damagedSegments { self.event("ArchiveDamaged", "\(segment.path): \(segment.message)", .warning) }
+        guard proof.foundDamage else { return }
+        let isRepeated = known.proofs.contains { $0.foundDamage && proof.time - $0.time < Self.snapshotPause }
+        guard !isRepeated, self.spec.backup?.suspend == false, self.cluster.metadata.deletionTimestamp == nil else { return }
+        var snapshot = EtcdSnapshot(
+            metadata: ObjectMeta(name: DerivedName.name(self.name, "anew-\(proof.time.namePart)")),
+            spec: EtcdSnapshotSpec(clusterRef: self.name))
+        snapshot.metadata.namespace = self.cluster.metadata.namespace
+        snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
+        self.write(snapshot)
+    }
+
+    /// What of the old snapshots may go now: nothing while the newest proof is one of damage, for they may be all that is good.
+    mutating func removable(_ old: [SnapshotManifest]) -> [SnapshotManifest] {
+        guard !old.isEmpty, let known = self.status.backup.verification else { return old }
+        if let damage = known.damage {
+            self.block(
+                "Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has proven to be good", isTransient: true
+            )
+            return []
+        }
+        return old.filter { $0.name != known.underWay?.snapshot }
+    }
+
+    // MARK: What is proven next
+
+    /// Starts the verification that is due.
+    mutating func verifySnapshots() -> RuleResult? {
+        guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
+            !self.input.isPlan,
+            // A snapshot that retention is removing is still listed, and must not be chosen.
+            self.jobs[.retention] == nil
+        else { return nil }
+        self.requestVerification(spec, snapshots)
+        guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
+        guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
+            // Somebody has removed it.
+            self.status.backup.verification?.underWay = nil
+            return nil
+        }
+        return self.act(
+            .proveSnapshot(snapshot, spec.level, order: order),
+            why: "A snapshot is verified, to be sure that it can be restored.",
+            yielding: true)
+    }
+
+    private mutating func requestVerification(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest]) {
+        guard var known = self.status.backup.verification, known.underWay == nil, let newest = snapshots.last else { return }
+        defer { self.status.backup.verification = known }
+        if let damage = known.damage, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
+            known.underWay = VerificationStatus.Order(snapshot: newest.name, since: self.now)
+            return
+        }
+        guard let cron = try? Cron(spec.schedule),
+            let rules = self.zone(self.spec.backup?.timeZone, of: "spec.backup", toDo: "ProveSnapshot")
+        else {
+            known.nextScheduledTime = nil
+            return
+        }
+        // A cluster whose snapshots were never proven has one proven soon.
+        let anchor = known.lastScheduledTime ?? self.cluster.metadata.creationTimestamp ?? self.now
+        known.nextScheduledTime = cron.next(after: anchor, in: rules)
+        guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else { return }
+        let isOldersTurn = known.runs % Self.olderEach == Self.olderEach - 1
+        let chosen = Self.choice(among: snapshots, newest, known, isOldersTurn: isOldersTurn)
+        known.underWay = VerificationStatus.Order(snapshot: chosen.name, since: self.now)
+        known.runs &+= 1
+        known.lastScheduledTime = self.now
+        known.nextScheduledTime = cron.next(after: self.now, in: rules)
+    }
+
+    /// The newest while nothing is known of it. Else the one that was proven longest ago, those that never were first, so that
+    /// each has its turn.
+    private static func choice(
+        among snapshots: [SnapshotManifest], _ newest: SnapshotManifest, _ known: VerificationStatus, isOldersTurn: Bool
+    ) -> SnapshotManifest {
+        let isNew = (known[newest.name]?.result ?? .unknown) == .unknown
+        guard !isNew || isOldersTurn else { return newest }
+        let candidates = isNew ? Array(snapshots.dropLast()) : snapshots
+        // More may be kept than proofs are: so it goes on after the one that was proven last.
+        let last = known.proofs.last { proof in candidates.contains { $0.name == proof.snapshot } }
+        let start = candidates.firstIndex { $0.name == last?.snapshot }.map { $0 + 1 } ?? 0
+        func place(_ snapshot: SnapshotManifest) -> Int {
+            known.proofs.firstIndex { $0.snapshot == snapshot.name } ?? -1
+        }
+        return (candidates[start...] + candidates[..<start]).min { place($0) < place($1) } ?? newest
+    }
+}
+
+extension VerificationStatus {
+    /// Whether a snapshot was put to the proof after another one was found to be damaged.
+    fileprivate func hasTried(_ snapshot: SnapshotManifest, since damage: SnapshotVerification) -> Bool {
+        guard let index = self.proofs.firstIndex(of: damage) else { return false }
+        return self.proofs[index...].contains { $0.snapshot == snapshot.name }
+    }
+}
+
+extension SnapshotManifest {
+    fileprivate func isNewer(than proof: SnapshotVerification) -> Bool {
+        self.number != proof.number ? self.number > proof.number : self.labels.takenAt > proof.takenAt
+    }
+}

@@ -1,0 +1,31 @@
+internal import Backups
+internal import Resources
+
+extension Conditions {
+    /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
+    func backupVerified() -> Condition? {
+        guard let known = self.status.backup.verification else { return nil }
+        if let damage = known.damage {
+            return self.make(
+                "BackupVerified", .false, "SnapshotDamaged",
+                "\(damage.snapshot): \(damage.message). Nothing is removed until a newer snapshot has proven to be good.")
+        }
+        if let gap = self.builder.archiveDamage {
+            return self.make("BackupVerified", .false, "ArchiveDamaged", "A restore would end early: \(gap.message).")
+        }
+        guard let last = known.proofs.last else {
+            return self.make("BackupVerified", .unknown, "NoProof", "No snapshot has been verified yet.")
+        }
+        guard last.result.isGood else {
+            return self.make("BackupVerified", .unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)")
+        }
+        let damaged = known.proofs.filter { $0.result == .damaged }.map(\.snapshot).sorted()
+        var rest = damaged.isEmpty ? "" : " Older ones are damaged: \(damaged.joined(separator: ", "))."
+        if self.builder.catalog.timelines.contains(where: { $0.gaps.contains { $0.cause == .damagedArchive } }) {
+            rest += " Older parts of the WAL archive are damaged: see quorate backups \(self.builder.name)."
+        }
+        return self.make(
+            "BackupVerified", .true, "Snapshot\(last.result.rawValue)",
+            "\(last.snapshot), at \(last.time): \(last.message).\(rest)")
+    }
+}

@@ -1,0 +1,137 @@
+internal import EtcdWire
+internal import Platform
+
+/// The disk, the machine, the database's size, and databases on their way.
+extension MemberEventLog {
+    // MARK: Slow
+
+    mutating func synced(_ file: File, _ took: Duration, at uptime: Duration) -> [MemberLogLine] {
+        // The copy is synced by another thread, and nobody waits for it.
+        if file == .database, self.defragmentation != nil { return [] }
+        let isNew =
+            switch file {
+            case .log: self.slowLogSyncs.add(took, at: uptime)
+            case .database: self.slowDatabaseSyncs.add(took, at: uptime)
+            }
+        return isNew ? [Self.slow(file, "took \(took.forPeople)", count: 1, took)] : []
+    }
+
+    private static func slow(_ file: File, _ text: String, count: Int, _ longest: Duration) -> MemberLogLine {
+        let limit = Self.slowSync
+        return MemberLogLine(
+            .warning, "slow fdatasync of the \(file.rawValue): \(text), where less than \(limit.forPeople) is expected",
+            ["file": file.rawValue, "took": longest.inField, "expected-duration": limit.inField, "count": "\(count)"])
+    }
+
+    /// The member's thread did nothing for so long.
+    mutating func paused(_ took: Duration, at uptime: Duration) -> [MemberLogLine] {
+        self.pauses.add(took, at: uptime) ? [self.pause("took \(took.forPeople)", count: 1, took)] : []
+    }
+
+    private func pause(_ text: String, count: Int, _ longest: Duration) -> MemberLogLine {
+        let leads = self.view.leader == self.identity.memberID
+        let begin = leads ? "leader failed to send out heartbeat on time" : "this member stood still"
+        return MemberLogLine(
+            .warning,
+            "\(begin): \(text), where \(self.heartbeatInterval.forPeople) is expected; the machine is overloaded or was "
+                + "suspended, or its disk is slow",
+            ["took": longest.inField, "expected-duration": self.heartbeatInterval.inField, "count": "\(count)"])
+    }
+
+    mutating func lookAtDisk(at uptime: Duration) -> [MemberLogLine] {
+        func again(_ count: Int, _ longest: Duration) -> String {
+            "\(count) times more since the last line, up to \(longest.forPeople)"
+        }
+        var lines: [MemberLogLine] = []
+        for (file, news) in [
+            (File.log, self.slowLogSyncs.news(at: uptime)), (.database, self.slowDatabaseSyncs.news(at: uptime)),
+        ] {
+            switch news {
+            case .again(let count, let longest): lines.append(Self.slow(file, again(count, longest), count: count, longest))
+            case .over(let count):
+                let text = "syncs of the \(file.rawValue) are fast again; \(count) were slow"
+                lines.append(MemberLogLine(.info, text, ["file": file.rawValue, "count": "\(count)"]))
+            case nil: break
+            }
+        }
+        switch self.pauses.news(at: uptime) {
+        case .again(let count, let longest): lines.append(self.pause(again(count, longest), count: count, longest))
+        case .over(let count):
+            let text = "this member keeps time again; it stood still \(count) times"
+            lines.append(MemberLogLine(.info, text, ["count": "\(count)"]))
+        case nil: break
+        }
+        return lines
+    }
+
+    // MARK: Size
+
+    func seeAlarms(_ before: View) -> [MemberLogLine] {
+        let view = self.view
+        guard view.alarms != before.alarms else { return [] }
+        let raised = view.alarms.filter { !before.alarms.contains($0) }.map { alarm in
+            let name = alarm.alarm.protobufName
+            var text = "alarm raised: \(name) by \(self.name(of: alarm.memberID)): "
+            switch alarm.alarm {
+            case .noSpace:
+                text +=
+                    "the database has reached its quota, and writes are refused; this member's has "
+                    + "\(view.databaseBytes.inMegabytes) of \(view.quotaBytes.inMegabytes). "
+                    + "Compact, defragment, then etcdctl alarm disarm"
+            case .corrupt:
+                text += "its data differs from that of the others, and requests are refused. Replace the member, then disarm"
+            case .none: text += "unknown"
+            }
+            let fields = ["alarm": name, "bytes": "\(view.databaseBytes)", "quota": "\(view.quotaBytes)"]
+            return MemberLogLine(
+                alarm.alarm == .corrupt ? .error : .warning, text, self.fields(of: alarm.memberID).merging(fields) { $1 })
+        }
+        let over = before.alarms.filter { !view.alarms.contains($0) }.map { alarm in
+            let name = alarm.alarm.protobufName
+            return MemberLogLine(
+                .info, "alarm disarmed: \(name) by \(self.name(of: alarm.memberID))",
+                self.fields(of: alarm.memberID).merging(["alarm": name]) { $1 })
+        }
+        return raised + over
+    }
+
+    mutating func seeDefragmentation(at uptime: Duration) -> [MemberLogLine] {
+        let bytes = self.view.databaseBytes
+        guard let defragmentation else {
+            if self.view.isDefragmenting { self.defragmentation = (uptime, bytes) }
+            return []
+        }
+        guard !self.view.isDefragmenting else { return [] }
+        self.defragmentation = nil
+        let took = uptime - defragmentation.began
+        return [
+            MemberLogLine(
+                .info,
+                "finished defragmenting: the database had \(defragmentation.bytes.inMegabytes), and has \(bytes.inMegabytes) "
+                    + "now; it took \(took.forPeople)",
+                ["took": took.inField, "bytes-before": "\(defragmentation.bytes)", "bytes": "\(bytes)"])
+        ]
+    }
+
+    // MARK: Snapshots
+
+    mutating func beganSnapshot(_ id: UInt64, _ bytes: Int64, at uptime: Duration) -> [MemberLogLine] {
+        self.snapshots[id] = (uptime, bytes)
+        return [
+            MemberLogLine(
+                .info, "sending database snapshot to \(self.name(of: id)), which is far behind: \(bytes.inMegabytes)",
+                self.fields(of: id).merging(["bytes": "\(bytes)"]) { $1 })
+        ]
+    }
+
+    mutating func endedSnapshot(_ id: UInt64, _ succeeded: Bool, at uptime: Duration) -> [MemberLogLine] {
+        guard let snapshot = self.snapshots.removeValue(forKey: id) else { return [] }
+        let took = uptime - snapshot.began
+        let fields = self.fields(of: id).merging(["bytes": "\(snapshot.bytes)", "took": took.inField]) { $1 }
+        let text =
+            succeeded
+            ? "sent database snapshot to \(self.name(of: id)): \(snapshot.bytes.inMegabytes) in \(took.forPeople)"
+            : "failed to send database snapshot to \(self.name(of: id)), after \(took.forPeople); it is tried again"
+        return [MemberLogLine(succeeded ? .info : .warning, text, fields)]
+    }
+}

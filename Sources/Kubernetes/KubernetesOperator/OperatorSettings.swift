@@ -1,0 +1,27 @@
+package import Operator
+
+/// The settings of `quorate run --kubernetes`.
+package struct OperatorSettings: Sendable, Hashable {
+    package var kubeconfig: KubeconfigChoice
+    /// The one namespace that it looks after, and has its own records in; nil for all, and one of its own.
+    package var namespace: String?
+    /// Whether others than this machine's reach its console, and need no certificate for it.
+    package var isReachable: Bool
+    /// Whether Kubernetes has the key file too, so that it may be gone at each start.
+    package var keepsKeyFile: Bool
+    package var grants: [LocationPolicy.Grant] = []
+    /// The namespaces that it manages, where it watches all; empty for all of them.
+    package var selected: Set<String> = []
+
+    package init(
+        kubeconfig: KubeconfigChoice, namespace: String? = nil, isReachable: Bool, keepsKeyFile: Bool,
+        grants: [LocationPolicy.Grant] = [], selected: Set<String> = []
+    ) {
+        self.kubeconfig = kubeconfig
+        self.namespace = namespace
+        self.isReachable = isReachable
+        self.keepsKeyFile = keepsKeyFile
+        self.grants = grants
+        self.selected = selected
+    }
+}

@@ -1,0 +1,168 @@
+internal import ArgumentParser
+internal import NIOHTTP1
+internal import Platform
+internal import Resources
+internal import TestSupport
+internal import Testing
+
+@testable internal import Commands
+@testable import Domain
+@testable import KubernetesOperator
+
+/// Commands that ask an operator by way of an API server.
+@Suite("Commands with --kubernetes")
+struct ServiceProxyClientTests {
+    private static let secret = "/api/v1/namespaces/quorate-system/secrets/quorate-console"
+    private static let proxy = "/api/v1/namespaces/quorate-system/services/quorate:7300/proxy"
+
+    /// An API server with an operator that has one cluster in `shop`.
+    private static func answer(_ request: FakeRequest) -> FakeAnswer {
+        switch request.path {
+        case self.secret: return .ok(#"{"kind":"Secret","data":{"key":"\#(Base64.encode(Array("k1".utf8)))"}}"#)
+        case "\(self.proxy)/apis/quorate.dev/v1alpha1/namespaces/shop/etcdclusters":
+            var cluster = Samples.cluster()
+            cluster.metadata.namespace = "shop"
+            return .ok(#"{"kind":"List","metadata":{},"items":[\#(String(decoding: cluster.json(), as: UTF8.self))]}"#)
+        default: return .status(404, "NotFound", "there is no \(request.path)")
+        }
+    }
+
+    private static func kubeconfig(_ server: String, user: String) throws -> TemporaryFile {
+        try TemporaryFile(
+            """
+            apiVersion: v1
+            kind: Config
+            current-context: test
+            contexts: [{name: test, context: {cluster: here, user: ann, namespace: shop}}]
+            clusters: [{name: here, cluster: {server: "\(server)"}}]
+            users: [{name: ann, user: \(user)}]
+            """)
+    }
+
+    private static func run(
+        user: String, _ arguments: [String], _ response: @escaping FakeController.Answer = Self.answer
+    ) async throws -> (status: CommandStatus, out: String, notes: String, requests: [FakeRequest]) {
+        let recorder = Recorder()
+        var (status, requests) = (CommandStatus.failed, [FakeRequest]())
+        try await FakeController.run(response) { server, address in
+            let file = try Self.kubeconfig(address.description, user: user)
+            defer { file.remove() }
+            let place = try ServerOptions.parse(["--kubernetes", "--kubeconfig", file.path])
+            status = await recorder.run(arguments, at: try place.address())
+            requests = server.requests
+        }
+        return (status, recorder.out, recorder.notes, requests)
+    }
+
+    @Test("They go through the service proxy, as the kubeconfig's user, in its namespace, with the console's key")
+    func proxied() async throws {
+        let end = try await Self.run(user: "{token: t1}", ["get", "ec", "-o", "name"])
+        #expect(end.status == .done && end.out == "etcdcluster/orders\n", "\(end.notes)")
+        #expect(
+            end.requests.map(\.path) == [
+                Self.secret, "/api/v1/namespaces/quorate-system/services?labelSelector=app.kubernetes.io%2Fname%3Dquorate",
+                "\(Self.proxy)/apis/quorate.dev/v1alpha1/namespaces/shop/etcdclusters",
+            ])
+        #expect(end.requests.allSatisfy { $0.headers["authorization"] == ["Bearer t1"] })
+        #expect(end.requests.last?.headers["x-quorate-key"] == ["k1"])
+        let other = try await Self.run(user: "{token: t1}", ["get", "ec", "-n", "other"])
+        #expect(other.requests.last?.path == "\(Self.proxy)/apis/quorate.dev/v1alpha1/namespaces/other/etcdclusters")
+    }
+
+    @Test("A program gives credentials, and no shell reads its arguments", arguments: ["v1", "v1beta1"])
+    func program(version: String) async throws {
+        let credentials =
+            #"{"apiVersion":"client.authentication.k8s.io/\#(version)","kind":"ExecCredential","status":{"token":"%s"}}"#
+        let user = """
+            {exec: {apiVersion: client.authentication.k8s.io/\(version), command: printf, \
+            args: ['\(credentials)', '$(id)'], interactiveMode: Never}}
+            """
+        let end = try await Self.run(user: user, ["get", "ec", "-o", "name"])
+        #expect(end.status == .done, "\(end.notes)")
+        #expect(end.requests.allSatisfy { $0.headers["authorization"] == ["Bearer $(id)"] })
+    }
+
+    @Test(
+        "A program that is missing or fails is named",
+        arguments: [("quorate-no-such-program", "PATH"), ("false", "code 1")])
+    func failingProgram(command: String, word: String) async throws {
+        let user = "{exec: {apiVersion: client.authentication.k8s.io/v1, command: '\(command)', interactiveMode: Never}}"
+        let end = try await Self.run(user: user, ["get", "ec"])
+        #expect(end.status != .done && end.notes.contains(command) && end.notes.contains(word), "\(end.notes)")
+        #expect(end.requests.isEmpty)
+    }
+
+    @Test("Without an operator, and without the right, it is said what to do")
+    func refusals() async throws {
+        let absent = try await Self.run(user: "{token: t1}", ["get", "ec"]) { _ in .status(404, "NotFound", "not found") }
+        #expect(absent.status == .failed && absent.notes.contains("kubectl apply -f manifests/install.yaml"), "\(absent.notes)")
+        let forbidden = try await Self.run(user: "{token: t1}", ["get", "ec"]) { _ in .status(403, "Forbidden", "ann may not") }
+        #expect(forbidden.status == .unsafe && forbidden.notes.contains("services/proxy"), "\(forbidden.notes)")
+    }
+
+    // MARK: The command line
+
+    @Test("Options may stand before the command")
+    func order() {
+        func ordered(_ line: String) -> String {
+            KubectlAliases.ordered(line.split(separator: " ").map(String.init)).joined(separator: " ")
+        }
+        #expect(ordered("--kubernetes -n shop get ec") == "get ec --kubernetes -n shop")
+        #expect(ordered("--context=prod delete -- ec/a") == "delete --context=prod -- ec/a")
+        #expect(ordered("--version") == "--version")
+        #expect(ordered("-n shop") == "-n shop")
+        #expect(ordered("get ec -n shop") == "get ec -n shop")
+    }
+
+    @Test("Commands that are printed can be typed as they stand")
+    func caller() throws {
+        #expect(Caller.isPlugin("/usr/local/bin/kubectl-quorate") && !Caller.isPlugin("quorate"))
+        let options = try ServerOptions.parse(["--kubernetes", "--context", "prod", "-n", "shop"])
+        let text = "do:  quorate restore orders --approve x\n`quorate get es`, quorate version, /etc/quorate get"
+        #expect(
+            options.caller(isPlugin: false).adapt(text) == """
+                do:  quorate --kubernetes --context prod -n shop restore orders --approve x
+                `quorate --kubernetes --context prod -n shop get es`, quorate version, /etc/quorate get
+                """)
+        #expect(try ServerOptions.parse([]).caller(isPlugin: true).adapt("quorate get ec") == "kubectl quorate get ec")
+        #expect(try ServerOptions.parse([]).caller(isPlugin: false).adapt(text) == text)
+        #expect(try ServerOptions.parse([]).address(isPlugin: true).place?.namespace == "quorate-system")
+        #expect(try ServerOptions.parse(["--server", "127.0.0.1:7300"]).address(isPlugin: true).place == nil)
+    }
+
+    @Test(
+        "What does not go together is refused, and the way that works is named",
+        arguments: [
+            ("get ec --kubernetes --server 127.0.0.1:7300", "--server"), ("get ec --context prod", "--kubernetes"),
+            ("run --kubernetes specs/orders.yaml", "kubectl apply -f specs/orders.yaml"),
+            ("run --kubernetes --store http://127.0.0.1:2379", "--store"), ("run --namespace shop", "--kubernetes"),
+            ("restore orders --kubernetes --from backups/a.snapshot", "URI"),
+        ])
+    func refused(line: String, word: String) throws {
+        let error = #expect(throws: (any Error).self) {
+            try Quorate.parseAsRoot(line.split(separator: " ").map(String.init))
+        }
+        let ending = Entry.ending(of: try #require(error))
+        #expect(ending.status == .usage && ending.text.contains(word), "\(ending.text)")
+    }
+
+    @Test(
+        "What does is taken",
+        arguments: [
+            "run --kubernetes --listen 0.0.0.0:7300", "run --kubernetes --kubeconfig a --context b --namespace c",
+            "snapshot orders --kubernetes -n shop", "restore orders --kubernetes --from s3://b/a.snapshot",
+            "certificates client orders -n shop --kubernetes --operator-namespace etcd",
+        ])
+    func taken(line: String) throws {
+        _ = try Quorate.parseAsRoot(line.split(separator: " ").map(String.init))
+    }
+
+    @Test("In a pod the console listens where its service finds it")
+    func listening() throws {
+        let options = try KubernetesRunOptions.parse(["--kubernetes"])
+        #expect(options.listenAddress(apiServer: "10.96.0.1") == "0.0.0.0:7300")
+        #expect(options.listenAddress(apiServer: "fd00::1") == "[::]:7300")
+        #expect(options.listenAddress(apiServer: nil) == nil)
+        #expect(try KubernetesRunOptions.parse([]).listenAddress(apiServer: "10.96.0.1") == nil)
+    }
+}
