@@ -89,7 +89,7 @@ struct BucketTests {
     func lifetime() async {
         let (clock, store) = (TestClock(), CountedStore())
         let listings = RemoteListings(clock)
-        func look() async -> RemoteListings.Look {
+        func look() async -> RemoteListings.Listing {
             await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in Self.listing(store.ask()) }
         }
         #expect(await look() == .init(snapshots: Self.listing(1)))
@@ -107,7 +107,7 @@ struct BucketTests {
         let listings = RemoteListings(clock)
         let begin = clock.now()
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
-        func look() async -> RemoteListings.Look {
+        func look() async -> RemoteListings.Listing {
             await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in
                 let count = store.ask()
                 if count == 2 { for await _ in gate {} }
@@ -140,7 +140,7 @@ struct BucketTests {
         let (clock, store) = (TestClock(), CountedStore())
         let listings = RemoteListings(clock)
         let error = BackupError(.denied, "AccessDenied")
-        func look() async -> RemoteListings.Look {
+        func look() async -> RemoteListings.Listing {
             await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in
                 if store.ask() == 1 { throw error }
                 return Self.listing(store.count)

@@ -199,11 +199,7 @@ struct FleetFigures {
     }
 
     /// Of this process, user and system.
-    private static func cpuSeconds() -> Double {
-        var usage = rusage()
-        unsafe getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
-        return [usage.ru_utime, usage.ru_stime].map { Double($0.tv_sec) + Double($0.tv_usec) / 1e6 }.reduce(0, +)
-    }
+    private static func cpuSeconds() -> Double { Double(Glibc.clock()) / 1e6 }
 
     private static func resident() throws -> Double {
         let status = String(decoding: try RealDisk().contents(of: "/proc/self/status", limit: 1 << 16) ?? [], as: UTF8.self)

@@ -1,0 +1,26 @@
+// Former names, for packages that use the library products.
+
+@available(*, deprecated, renamed: "PendingEvent") public typealias EventDraft = PendingEvent
+@available(*, deprecated, renamed: "MetricsHistory") public typealias FigureHistory = MetricsHistory
+
+extension ModelCluster {
+    @available(*, deprecated, renamed: "verificationBlocker")
+    public var proofObstacle: String? {
+        get { self.verificationBlocker }
+        set { self.verificationBlocker = newValue }
+    }
+}
+
+extension ClusterMemory {
+    @available(*, deprecated, renamed: "reportedUnreachable")
+    public var toldUnseen: [String: Bool] {
+        get { self.reportedUnreachable }
+        set { self.reportedUnreachable = newValue }
+    }
+
+    @available(*, deprecated, renamed: "metrics")
+    public var figures: [String: MetricsHistory] {
+        get { self.metrics }
+        set { self.metrics = newValue }
+    }
+}
