@@ -211,7 +211,7 @@ extension DecisionInput {
         if operation?.type == .restore { return true }
         guard self.observed.membership != nil else { return false }
         let isAddition = operation?.type == .scaleUp && operation?.member == member
-        return isAddition || ClusterPaths(self.cluster).cluster.runtime != .pods
+        return isAddition || !self.cluster.spec.runtime.kind.capabilities.reschedulesMembers
     }
 }
 

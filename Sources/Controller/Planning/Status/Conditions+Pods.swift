@@ -1,10 +1,11 @@
+internal import Domain
 internal import Resources
 internal import Runtimes
 
 extension Conditions {
     /// There only while voters in pods are on one node, and would fail together.
     func membersShareNode() -> Condition? {
-        guard self.builder.isInPods else { return nil }
+        guard self.builder.runtime.choosesNodes else { return nil }
         let nodes = Set(self.view.voters.compactMap { $0.process?.place.host }).sorted()
         let shared = nodes.compactMap { node -> String? in
             let members = self.view.voters.filter { $0.process?.place.host == node }.map(\.name)

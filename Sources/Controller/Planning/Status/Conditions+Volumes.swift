@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import Resources
 internal import Runtimes
 
@@ -10,7 +11,7 @@ extension Conditions {
     func storageAdvised() -> Condition? {
         guard self.builder.knowsStorageClasses else {
             // A class treats volumes alike for as long as it is there.
-            return self.builder.isInPods ? self.builder.knownStorageAdvice : nil
+            return self.builder.runtime.usesVolumeClaims ? self.builder.knownStorageAdvice : nil
         }
         return self.builder.storageAdvice.map { self.make(DecisionBuilder.storageAdvised, .true, $0.reason, $0.message) }
     }

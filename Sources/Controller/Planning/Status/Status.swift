@@ -25,7 +25,7 @@ extension DecisionBuilder {
         for stranger in self.input.observed.strangers {
             self.block(
                 "Adopt", stranger,
-                until: self.isInPods
+                until: self.runtime.usesVolumeClaims
                     ? "a new cluster takes it over, or, if nobody needs its data, the claim is deleted"
                     : "the controller gets its former --data-dir back, or is started once with "
                         + "`quorate run --recover`; or, if nobody needs what is there, it is moved away")

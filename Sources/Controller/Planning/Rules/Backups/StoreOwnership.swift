@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -67,7 +68,7 @@ extension DecisionBuilder {
         let recover =
             "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority) and run "
             + "quorate restore \(self.name); or, for a new cluster with its data, \(fromSpec)"
-        return "To restore it, \(self.isInPods ? fromSpec : recover). To start empty and keep its backups, set "
+        return "To restore it, \(self.runtime.usesSecrets ? fromSpec : recover). To start empty and keep its backups, set "
             + "spec.backup.supersedes: \(uid)"
     }
 
@@ -89,7 +90,7 @@ extension DecisionBuilder {
             let takeBack =
                 "; or, to take this one back, stop the other controller and restart this one once with --recover --approve "
                 + "--clusters \(self.cluster.metadata.uid)"
-            return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.isInPods ? "." : takeBack)")
+            return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.runtime.usesSecrets ? "." : takeBack)")
         case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
         case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
         case .unknown: return ("StoreOwnerUnknown", stopped)

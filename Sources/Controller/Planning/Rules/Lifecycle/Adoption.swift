@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Platform
 package import Resources
@@ -165,7 +166,7 @@ extension DecisionBuilder {
                 "spec.storage.quota is \(StorageSpec.text(least)) or more"
             )
         }
-        if wanted.inPlace, self.isInPods {
+        if wanted.inPlace, !self.runtime.allowsUnmanagedMembers {
             return ("members in pods cannot stay where others started them", "spec.bootstrap.adopt.inPlace is false")
         }
         let speaksTLS = membership.members.flatMap(\.peerURLs).contains { $0.hasPrefix("https://") }
@@ -173,7 +174,7 @@ extension DecisionBuilder {
         return speaksTLS && !isBelieved
             ? (
                 "its members speak TLS with each other, and would not trust new ones",
-                "the spec has tls, and bootstrap.adopt.\(self.isInPods ? "authoritySecret" : "authority") "
+                "the spec has tls, and bootstrap.adopt.\(self.runtime.usesSecrets ? "authoritySecret" : "authority") "
                     + "names the authority of its certificates"
             ) : nil
     }
@@ -280,7 +281,7 @@ extension DecisionBuilder {
         else { return nil }
         // What starts it again is told that it is no member any more, and ends it.
         let fate =
-            self.isInPods
+            self.runtime.reschedulesMembers
             ? "its process ends, also when its pod starts it again, and its data stays where it is"
             : "its process ends, and its data stays where it is"
         return "\(fate). To bring it back, move that data away, then: \(former.returnCommand)"

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -21,11 +22,11 @@ extension DecisionBuilder {
                 self.operation?.step = .forget
                 return self.act(.forget, why: "The cluster never had a member.")
             }
-            self.block("Delete", failure, until: self.isInPods ? Self.podsObservable : "the machine's processes can be seen")
+            self.block("Delete", failure, until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes can be seen")
             return self.wait(failure, for: .seconds(1))
         }
         // Kubernetes first takes the owner off the pods, and then removes its finalizer.
-        if self.isInPods, self.cluster.metadata.finalizers.contains("orphan") {
+        if self.runtime.collectsGarbage, self.cluster.metadata.finalizers.contains("orphan") {
             return self.wait("Waiting for Kubernetes to orphan the pods.")
         }
         if self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
@@ -73,7 +74,7 @@ extension DecisionBuilder {
 
     /// Why `SnapshotThenDelete` keeps the claims instead. A deletion in Kubernetes must end: it holds up its whole namespace.
     private var whyFinalSnapshotIsSkipped: String? {
-        guard self.isInPods, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
+        guard self.runtime.collectsGarbage, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
         if let problem = self.ephemeralStore { return problem }
         guard self.lacksFinalSnapshot, !self.view.isQuorate else { return nil }
         if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
@@ -115,7 +116,7 @@ extension DecisionBuilder {
         guard let failure = self.input.observed.runtimeFailure else { return nil }
         self.block(
             "Everything", failure,
-            until: self.isInPods ? Self.podsObservable : "the machine's processes and directories can be read")
+            until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes and directories can be read")
         return self.wait(failure, for: .seconds(1))
     }
 }

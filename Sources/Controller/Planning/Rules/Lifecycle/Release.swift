@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import Resources
 
 extension DecisionBuilder {
@@ -8,7 +9,7 @@ extension DecisionBuilder {
         guard self.cluster.metadata.deletionTimestamp == nil, ReleaseRequest.isGiven(to: self.cluster.metadata) else {
             return nil
         }
-        if self.isInPods {
+        if !self.runtime.allowsUnmanagedMembers {
             self.block("Release", "without a controller nothing starts members in pods", until: "the order is taken back")
             return nil
         }

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Resources
@@ -45,7 +46,7 @@ extension DecisionBuilder {
         self.status.token = self.newToken()
         if kept.isEmpty {
             let count = max(1, self.spec.replicas)
-            let names = self.isInPods ? self.takeNames(count) : (1...count).map { "\(self.name)-\($0)" }
+            let names = self.runtime.needsFreshNames ? self.takeNames(count) : (1...count).map { "\(self.name)-\($0)" }
             self.begin(
                 .bootstrap(members: names, isAdoption: false), step: .provision, intent: "Create a cluster of \(names.count).")
         } else {

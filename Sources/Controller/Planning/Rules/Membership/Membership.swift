@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Resources
@@ -77,7 +78,7 @@ extension DecisionBuilder {
     }
 
     mutating func beginAddition(replacing old: String?) -> RuleResult? {
-        let name = self.isInPods ? self.spare ?? self.takeNames(1)[0] : self.freeName()
+        let name = self.runtime.needsFreshNames ? self.spare ?? self.takeNames(1)[0] : self.freeName()
         let count = self.view.voters.count
         let scaling = self.isAdopting ? "Take the cluster over" : "Scale from \(count) to \(self.spec.replicas)"
         let intent = old.map { "Replace \($0) by \(name)." } ?? "\(scaling): add \(name)."
@@ -136,7 +137,7 @@ extension DecisionBuilder {
         if process.data == .lost { return self.removeLearner(name, id: entry.id, "its data is lost") }
         // Its node may never come back, and another one takes a new member.
         let isAway = process.isUnreachable || process.pid == nil && process.data == .present
-        if self.isInPods, isAway, let member, self.isOverdue(member) {
+        if self.runtime.reschedulesMembers, isAway, let member, self.isOverdue(member) {
             return self.removeLearner(name, id: entry.id, "its pod has been away for too long")
         }
         // One that could never be started is kept: another would fail in the same way.
@@ -245,7 +246,7 @@ extension DecisionBuilder {
     private func isOverdue(_ member: MemberView) -> Bool {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
-        if member.isUnreachable, self.isDrained(member), !self.isInPods { return true }
+        if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter
     }
 
@@ -404,7 +405,7 @@ extension DecisionBuilder {
 
     private mutating func completeRemoval(of name: String, isReplaced: Bool) -> RuleResult? {
         let isAway = self.view.abandoned.contains(name)
-        let place = self.isInPods ? "pod" : "machine"
+        let place = self.runtime.hostNoun
         let rest =
             self.wayBackOfRemoved
             ?? (isAway ? "its data is moved aside once its \(place) is back." : "its data was moved aside.")

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import Resources
 internal import Runtimes
 
@@ -21,7 +22,7 @@ extension DecisionBuilder {
         // A pod may wait for a node for days. Snapshots are taken all the same.
         return self.act(
             .provision(members: members, hosts: hosts, security: self.wantedSecurity(of: members[0])), why: why,
-            yielding: self.isInPods && self.view.isQuorate)
+            yielding: self.runtime.provisionsAsynchronously && self.view.isQuorate)
     }
 
     /// The best machine for one more member: where the fewest of this cluster's are in its zone, then the fewest of other
@@ -76,7 +77,7 @@ extension DecisionBuilder {
 
     private var displaced: [MemberView] {
         // A pod goes to another node by itself, with its claim. Only a member that is alone needs another one first.
-        if self.isInPods, self.spec.replicas > 1 { return [] }
+        if self.runtime.reschedulesMembers, self.spec.replicas > 1 { return [] }
         let members = self.view.voters.filter { !$0.isUnreachable && self.isDrained($0) }
         return members.filter { $0.name != self.view.leader } + members.filter { $0.name == self.view.leader }
     }

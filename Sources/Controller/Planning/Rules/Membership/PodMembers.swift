@@ -7,7 +7,7 @@ internal import Runtimes
 // What is different for members in pods: the scheduler finds them nodes, and each name is used once.
 
 extension DecisionBuilder {
-    var isInPods: Bool { ClusterPaths(self.cluster).cluster.runtime == .pods }
+    var runtime: RuntimeCapabilities { self.spec.runtime.kind.capabilities }
 
     /// Whether a member could go nowhere.
     var hasNoFreeHost: Bool { self.spec.runtime.hosts != nil && self.freeHost(besides: []) == nil }
@@ -33,7 +33,7 @@ extension DecisionBuilder {
 
     /// Whether something else has the name that a new member was to get.
     func isTaken(_ name: String) -> Bool {
-        self.isInPods && self.view[name] == nil && self.input.observed.takenNames.contains(name)
+        self.runtime.needsFreshNames && self.view[name] == nil && self.input.observed.takenNames.contains(name)
     }
 
     /// Whether a member's pod was asked for, and has not been up yet.
@@ -42,7 +42,7 @@ extension DecisionBuilder {
     }
 
     func awaitsPod(_ process: MemberProcess) -> Bool {
-        self.isInPods && process.isUnreachable && process.pid == nil && process.data == .empty
+        self.runtime.provisionsAsynchronously && process.isUnreachable && process.pid == nil && process.data == .empty
     }
 
     /// Whether a voter is away that has its data, and counts again when it comes back.
@@ -50,7 +50,7 @@ extension DecisionBuilder {
     /// Only the scheduler knows whether a node is free for another. So the pod of the new one comes first, and the old one
     /// stays a member until that is up.
     func mayReturn(_ name: String?) -> Bool {
-        guard self.isInPods, let member = name.flatMap({ self.view[$0] }) else { return false }
+        guard self.runtime.reschedulesMembers, let member = name.flatMap({ self.view[$0] }) else { return false }
         return member.entry != nil && !member.isLearner && !member.isHealthy && !member.isLost
     }
 

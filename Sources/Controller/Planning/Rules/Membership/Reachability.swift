@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -24,7 +25,7 @@ extension DecisionBuilder {
     }
 
     /// A pod that was made anew has another address, which DNS may take some seconds to tell.
-    private var timeout: Duration { self.isInPods ? .seconds(10) : Absences.timeout }
+    private var timeout: Duration { self.runtime.provisionsAsynchronously ? .seconds(10) : Absences.timeout }
 
     /// Whether a controller before this one told of it.
     private func wasUnreachable(_ name: String) -> Bool {
@@ -32,7 +33,7 @@ extension DecisionBuilder {
     }
 
     private mutating func reportReachability(of member: String, at host: String, isUnreachable: Bool) {
-        guard self.isInPods else {
+        guard self.runtime.choosesNodes else {
             return isUnreachable
                 ? self.event("HostNotReady", "The machine \(host) does not answer. \(member) is there.", .warning)
                 : self.event("HostReady", "The machine \(host) answers again.")
@@ -45,9 +46,9 @@ extension DecisionBuilder {
 
     /// Among a member's errors while its machine or pod does not answer.
     func unreachable(_ host: String) -> String {
-        self.isInPods ? "its pod does not answer" : "its machine \(host) does not answer"
+        self.runtime.choosesNodes ? "its pod does not answer" : "its machine \(host) does not answer"
     }
 
     /// Where members are, for a sentence about several.
-    var whereabouts: String { self.isInPods ? "pods" : "machines" }
+    var whereabouts: String { "\(self.runtime.hostNoun)s" }
 }

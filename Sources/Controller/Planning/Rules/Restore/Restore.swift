@@ -171,7 +171,7 @@ extension DecisionBuilder {
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name) + self.view.abandoned
         let name = self.name
         let free = (1...9).map { "\(name)-\($0)" }.first { !unreachable.contains($0) } ?? "\(name)-1"
-        restoration.member = self.isInPods ? self.takeNames(1)[0] : free
+        restoration.member = self.runtime.needsFreshNames ? self.takeNames(1)[0] : free
         if !unreachable.isEmpty {
             self.event(
                 "MachinesMissing",

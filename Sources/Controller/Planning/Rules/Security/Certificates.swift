@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Resources
@@ -138,7 +139,7 @@ extension DecisionBuilder {
     /// The CA that the status knows and the operator does not, unless a person has approved a new one. An operator's state
     /// can be lost while the cluster's object stays; a new CA would then lock all clients out.
     private var lostAuthority: AuthorityStatus? {
-        guard self.isInPods, self.input.observed.authorities?.isEmpty == true,
+        guard self.runtime.usesSecrets, self.input.observed.authorities?.isEmpty == true,
             let signer = self.status.tls?.authorities.last(where: { $0.signsSince != nil && $0.ends > self.now }),
             self.cluster.metadata.annotations[rotateAuthorityAnnotation] != signer.id
         else { return nil }
