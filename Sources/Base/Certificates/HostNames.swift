@@ -58,7 +58,8 @@ struct HostNames: Sendable, CustomStringConvertible {
             var found: UnsafeMutablePointer<hostent>?
             var problem: Int32 = 0
             let code = unsafe gethostbyaddr_r(
-                address.bytes, socklen_t(address.bytes.count), family, &host, capacity.baseAddress!, capacity.count, &found, &problem)
+                address.bytes, socklen_t(address.bytes.count), family, &host, capacity.baseAddress!, capacity.count, &found,
+                &problem)
             guard code == 0, let found = unsafe found else { return [] }
             var names = unsafe found.pointee.h_name.map { unsafe [String(cString: $0)] } ?? []
             var alias = unsafe found.pointee.h_aliases

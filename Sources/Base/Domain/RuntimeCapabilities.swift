@@ -27,7 +27,8 @@ extension RuntimeKind {
         case .pods:
             RuntimeCapabilities(
                 needsFreshNames: true, reschedulesMembers: true, choosesNodes: true, provisionsAsynchronously: true,
-                usesVolumeClaims: true, usesSecrets: true, collectsGarbage: true, allowsUnmanagedMembers: false, hostNoun: "pod")
+                usesVolumeClaims: true, usesSecrets: true, collectsGarbage: true, allowsUnmanagedMembers: false, hostNoun: "pod"
+            )
         }
     }
 }

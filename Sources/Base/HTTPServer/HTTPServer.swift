@@ -270,11 +270,14 @@ public final class HTTPServer: Sendable {
         guard isHTTP2 else {
             var response = self.refusal(refusal)
             response.headers.replaceOrAdd(name: "connection", value: "close")
-            return try self.addHTTP1(channel, place, connections, ConnectionActivity()) { [response] _, respond in respond(response) }
+            return try self.addHTTP1(channel, place, connections, ConnectionActivity()) { [response] _, respond in
+                respond(response)
+            }
         }
         var rpc = self.rpc(channel, place, connections)
         rpc.http2.fail(HTTP2Error(.enhanceYourCalm, "\(refusal)"))
-        try channel.pipeline.syncOperations.addHandler(RPCHandler(rpc, connections: connections, activity: ConnectionActivity()))
+        try channel.pipeline.syncOperations.addHandler(
+            RPCHandler(rpc, connections: connections, activity: ConnectionActivity()))
     }
 
     private func addHTTP1(
@@ -285,7 +288,8 @@ public final class HTTPServer: Sendable {
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         let handler = HTTP1Channel(
-            response, configuration: self.configuration, connections: connections, gate: self.gate(of: connections), place: place,
+            response, configuration: self.configuration, connections: connections, gate: self.gate(of: connections),
+            place: place,
             client: Self.client(channel), activity: activity)
         try channel.pipeline.syncOperations.addHandler(handler)
     }

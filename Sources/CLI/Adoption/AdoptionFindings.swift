@@ -17,7 +17,8 @@ package struct AdoptionFinding: Sendable, Hashable {
     /// What there is, obstacles first.
     package static func all(of old: OldCluster, for request: AdoptionRequest) -> [Self] {
         let found =
-            Self.health(old) + Self.releases(old) + Self.security(old, request) + Self.places(old, request) + Self.executor(old, request)
+            Self.health(old) + Self.releases(old) + Self.security(old, request) + Self.places(old, request)
+            + Self.executor(old, request)
             + Self.settings(old, request) + Self.clients(old, request)
         return found.filter(\.isObstacle) + found.filter { !$0.isObstacle }
     }
@@ -94,7 +95,8 @@ package struct AdoptionFinding: Sendable, Hashable {
         let hasSecurePeers = peers.contains { $0.hasPrefix("https://") }
         if hasSecurePeers, peers.contains(where: { $0.hasPrefix("http://") }) {
             found.append(.obstacle("Some members have TLS between them, and some do not.", "Finish that change first."))
-        } else if hasSecurePeers, request.authority == nil, !request.isInPlace || AdoptionRequest.files("peer-", of: old) == nil {
+        } else if hasSecurePeers, request.authority == nil, !request.isInPlace || AdoptionRequest.files("peer-", of: old) == nil
+        {
             found.append(
                 .obstacle(
                     "Its members show each other certificates, and new ones need some that they accept.",

@@ -42,7 +42,8 @@ public struct Drill: Sendable {
         clients.use(cluster.voterEndpoints)
         let journal = DrillJournal(self.stage, cluster: cluster, clients: clients, clock: self.clock, onMark: self.onMark)
         var report = DrillReport(
-            cluster: cluster.metadata.name, engine: cluster.engineDescription, replicas: cluster.spec.replicas, isCopy: self.isCopy,
+            cluster: cluster.metadata.name, engine: cluster.engineDescription, replicas: cluster.spec.replicas,
+            isCopy: self.isCopy,
             source: source, startedAt: self.clock.now(), duration: .zero)
         do {
             (report.steps, report.notes) = try await self.playUnderLoad(journal, clients, prefix: prefix)

@@ -163,7 +163,7 @@ public struct RestoreOptions: Sendable, Hashable {
     /// The revision that the plan promised, and where its parts came from: a sentence each.
     public var revision: Int64 = 0
     public var sources: [String] = []
-    /// See ``TargetQuestion``.
+    /// See ``TargetQuery``.
     public var from: String?
     public var allowsDamagedLog = false
     /// The point that is restored. Any but the latest needs the archive of the snapshot's cluster.

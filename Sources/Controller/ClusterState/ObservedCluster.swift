@@ -110,7 +110,7 @@ public struct MemberProbe: Sendable, Hashable {
     public var isRefusal = false
     /// Whether it refuses because etcd's users are on, and the controller is none.
     public var needsUser = false
-    /// Whether it was seen to reach a quorum all the same; see ``LiveHands``.
+    /// Whether it was seen to reach a quorum all the same; see ``LiveExecutor``.
     public var reachesQuorum = false
 
     public init(name: String, status: StatusResponse?, failure: String? = nil) {

@@ -139,7 +139,7 @@ extension ObjectStore {
             let found = try await self.read(write.key)
             if isDone(found) { return .done(found?.modRevision ?? 0, value: found?.value) }
             guard error.isNoSpace else { return .found(found) }
-            // The store may have made room since: see ``KeptStore``.
+            // The store may have made room since: see ``CompactingStore``.
             do { response = try await self.client.txn(request) } catch { throw ObjectStoreError(error, key: write.key) }
         }
         let found = response.responses.map { response -> KeyValue? in

@@ -144,7 +144,8 @@ extension Takeover {
         guard let found = lost.store?.place, lost.cluster.spec.backup != nil else { return lost }
         let recorded = ClusterPaths(lost.cluster).backups
         switch (recorded, found) {
-        case (.directory(let old), .directory(let new)) where ClusterPaths.canonical(old) == ClusterPaths.canonical(new): return lost
+        case (.directory(let old), .directory(let new)) where ClusterPaths.canonical(old) == ClusterPaths.canonical(new):
+            return lost
         case (.s3(let old), .s3(let new)) where old.uri == new.uri && self.haveSameEndpoint(old, new):
             // The same store. Files that were lost with the machine give way to what reached the store just now.
             let left = self.withoutMissingFiles(old)

@@ -32,7 +32,8 @@ package struct Takeover: Sendable {
     package var endpoint = ""
 
     package init(
-        directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false, runtime: any Runtime,
+        directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false,
+        runtime: any Runtime,
         buckets: any BackupStores, disk: any Disk, clock: any WallClock, names: [String] = [], specs: [EtcdCluster] = [],
         endpoint: String = ""
     ) {

@@ -18,7 +18,7 @@ extension ClusterObserver {
 
 /// Observes a cluster and carries out actions on it, in production or in a simulation. `decide` never calls it.
 public protocol ActionExecutor: Sendable {
-    /// Observes as ``Eyes`` do, and keeps in order what it comes by, such as marks.
+    /// Observes like a ``ClusterObserver``, and repairs ownership marks on the way.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
     /// See ``RuntimeReader/unusedMarks(of:)``.
     func unusedMarks(of cluster: EtcdCluster) async -> Set<String>

@@ -17,21 +17,35 @@ public import Resources
 
 extension ClusterController {
     @available(*, deprecated, renamed: "init(client:executor:clock:baseDirectory:zones:metrics:log:)")
-    public convenience init(client: any StoreClient, hands: any ActionExecutor, clock: any WallClock, baseDirectory: String, zones: @escaping @Sendable (String) -> ZoneRules?, metrics: ControllerMetrics, log: Logger) {
-        self.init(client: client, executor: hands, clock: clock, baseDirectory: baseDirectory, zones: zones, metrics: metrics, log: log)
+    public convenience init(
+        client: any StoreClient, hands: any ActionExecutor, clock: any WallClock, baseDirectory: String,
+        zones: @escaping @Sendable (String) -> ZoneRules?, metrics: ControllerMetrics, log: Logger
+    ) {
+        self.init(
+            client: client, executor: hands, clock: clock, baseDirectory: baseDirectory, zones: zones, metrics: metrics,
+            log: log)
     }
 }
 
 extension ClusterReconciler {
     @available(*, deprecated, renamed: "init(objects:executor:clock:baseDirectory:requests:zones:mayAct:log:)")
-    public convenience init(objects: ObjectStore, hands: any ActionExecutor, clock: any WallClock, baseDirectory: String, requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?, mayAct: @escaping @Sendable () -> Bool, log: Logger) {
-        self.init(objects: objects, executor: hands, clock: clock, baseDirectory: baseDirectory, requests: requests, zones: zones, mayAct: mayAct, log: log)
+    public convenience init(
+        objects: ObjectStore, hands: any ActionExecutor, clock: any WallClock, baseDirectory: String,
+        requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?,
+        mayAct: @escaping @Sendable () -> Bool, log: Logger
+    ) {
+        self.init(
+            objects: objects, executor: hands, clock: clock, baseDirectory: baseDirectory, requests: requests, zones: zones,
+            mayAct: mayAct, log: log)
     }
 }
 
 extension ClusterPlans {
     @available(*, deprecated, renamed: "init(objects:observer:clock:baseDirectory:zones:)")
-    public init(objects: ObjectReader, eyes: any ClusterObserver, clock: any WallClock, baseDirectory: String, zones: @escaping @Sendable (String) -> ZoneRules?) {
+    public init(
+        objects: ObjectReader, eyes: any ClusterObserver, clock: any WallClock, baseDirectory: String,
+        zones: @escaping @Sendable (String) -> ZoneRules?
+    ) {
         self.init(objects: objects, observer: eyes, clock: clock, baseDirectory: baseDirectory, zones: zones)
     }
 }

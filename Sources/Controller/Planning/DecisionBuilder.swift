@@ -184,7 +184,7 @@ package struct DecisionBuilder {
         return self.wait(why, for: .milliseconds(10))
     }
 
-    /// - Parameter series: See ``EventDraft/series``.
+    /// - Parameter series: See ``PendingEvent/series``.
     mutating func event(_ reason: String, _ message: String, _ type: Event.Kind = .normal, series: String? = nil) {
         var event = PendingEvent(type, reason, message)
         event.series = series

@@ -39,7 +39,9 @@ public struct ChosenRuntime: Runtime {
         try await self.runtime(of: cluster).members(of: cluster)
     }
 
-    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+    public func displaced(
+        _ known: [MemberLocation], of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime(of: cluster).displaced(known, of: cluster)
     }
 
@@ -114,7 +116,8 @@ public struct ChosenRuntime: Runtime {
         try await self.runtime(of: cluster).stop(member, of: cluster, grace: grace)
     }
 
-    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
+    {
         try await self.runtime(of: cluster).retire(member, of: cluster, label: label)
     }
 
@@ -146,7 +149,8 @@ public struct ChosenRuntime: Runtime {
     }
 
     public func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError) {
         try await self.runtime(of: cluster).fill(member, of: cluster, from: origin, with: directory, report: report)
     }

@@ -155,7 +155,8 @@ extension AgentIdentity {
         try? await http.shutdown()
         let response = try result.get()
         try self.store(response, key: pair, on: disk)
-        return "this machine has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"
+        return
+            "this machine has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"
             + (response.remark.map { "; \($0)" } ?? "")
     }
 }

@@ -24,7 +24,13 @@ extension MemberProcess {
     }
 
     @available(*, deprecated, renamed: "init(place:pid:startedAt:data:lastOutput:tuning:engine:origin:security:certificates:)")
-    public init(place: MemberLocation, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String?, tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil, certificates: MemberCertificates.Mark? = nil) {
-        self.init(place: place, pid: pid, startedAt: startedAt, data: data, lastOutput: lastWords, tuning: tuning, engine: engine, origin: origin, security: security, certificates: certificates)
+    public init(
+        place: MemberLocation, pid: Int32?, startedAt: Timestamp?, data: DataState, lastWords: String?,
+        tuning: MemberTuning? = nil, engine: EngineType? = nil, origin: RestoredData? = nil, security: MemberSecurity? = nil,
+        certificates: MemberCertificates.Mark? = nil
+    ) {
+        self.init(
+            place: place, pid: pid, startedAt: startedAt, data: data, lastOutput: lastWords, tuning: tuning, engine: engine,
+            origin: origin, security: security, certificates: certificates)
     }
 }

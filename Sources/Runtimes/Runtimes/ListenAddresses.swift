@@ -2,7 +2,7 @@ internal import Platform
 
 /// The fixed listen addresses of the one member in a pod.
 public struct ListenAddresses: Sendable, Hashable {
-    /// An address, without brackets: etcd does not listen on names. What the member advertises is ``ClusterPlace/host``.
+    /// An address, without brackets: etcd does not listen on names. What the member advertises is ``RuntimeConfiguration/host``.
     public var address: String
     public var client = 2379
     public var peer = 2380

@@ -130,7 +130,9 @@ public actor ProcessRuntime: Runtime {
         return try self.withClients(self.compare(members, with: cluster.engine), of: cluster)
     }
 
-    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+    public func displaced(
+        _ known: [MemberLocation], of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> [MemberProcess] {
         let found = try self.table.scan(for: Set(known.map(\.dataDirectory)))
         return known.compactMap { place in
             found[place.dataDirectory]?.first.map { process in
@@ -152,7 +154,9 @@ public actor ProcessRuntime: Runtime {
     }
 
     /// Every place in a cluster's directory, whosever it is.
-    func allPlaces(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
+    func allPlaces(
+        of cluster: RuntimeConfiguration
+    ) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
         let path = try cluster.directory()
         let names = try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.stat(path) == nil ? [] : self.disk.list(path)

@@ -63,7 +63,8 @@ public protocol Runtime: RuntimeReader {
 
     /// Gives a member certificates, each file whole, in place of those it has. If it runs, it uses them for new connections,
     /// but for the authorities, which a start names.
-    func secure(_ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) async throws(RuntimeError)
+    func secure(
+        _ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) async throws(RuntimeError)
 
     /// Starts a member's process, detached, so that it outlives the controller. Nothing when it runs already.
     func start(
@@ -103,7 +104,8 @@ public protocol Runtime: RuntimeReader {
     /// whole, and is gone from where it was.
     /// - Parameter report: Is kept with the member; see ``MemberProcess/origin``.
     func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError)
 
     /// Makes a process that ``RuntimeReader/found(for:)`` told of a member of this cluster. It runs on, with its data where it
@@ -114,7 +116,9 @@ public protocol Runtime: RuntimeReader {
 }
 
 extension RuntimeReader {
-    public func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
+    public func displaced(
+        _ known: [MemberLocation], of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> [MemberProcess] { [] }
     public func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     public func hosts(for cluster: RuntimeConfiguration) async -> [Host] { [] }
     public func volumes(of cluster: RuntimeConfiguration) async -> VolumeObservation? { nil }

@@ -35,7 +35,9 @@ public struct Runner {
         self.reconciler = await Self.controller(self.world, executor, self.jobs)
     }
 
-    private static func controller(_ world: World, _ executor: (any ActionExecutor)?, _ jobs: SimulatedJobs) async -> ClusterReconciler {
+    private static func controller(
+        _ world: World, _ executor: (any ActionExecutor)?, _ jobs: SimulatedJobs
+    ) async -> ClusterReconciler {
         let objects = ObjectStore(SimulatedStore(world))
         var log = Logger(label: "simulation") { _ in SwiftLogNoOpLogHandler() }
         log.logLevel = .critical

@@ -79,7 +79,8 @@ import Testing
                 Self.row(6, "gap-6", isDeletion: true),
             ])
         #expect(made.map(\.revision) == [2, 4, 5] && made.map(\.key) == ["/a", nil, "/b"])
-        #expect(history.end(at: 6).map(\.key) == [NewClusterWriter.key(6)] && history.end(at: 5).isEmpty && history.orphans == 0)
+        #expect(
+            history.end(at: 6).map(\.key) == [NewClusterWriter.key(6)] && history.end(at: 5).isEmpty && history.orphans == 0)
     }
 
     @Test("Kubernetes' key of compactions has its own name again, and its version")

@@ -114,7 +114,9 @@ import Testing
     }
 
     @Test func aBumpPassesAllThatWasSeenOrImplied() {
-        func amount(_ request: RevisionBump.Request, _ restored: Int64, _ seen: Int64, _ after: UInt64, _ majority: Bool) -> Int64 {
+        func amount(
+            _ request: RevisionBump.Request, _ restored: Int64, _ seen: Int64, _ after: UInt64, _ majority: Bool
+        ) -> Int64 {
             RevisionBump.amount(
                 request, .init(restored: restored, highestSeen: seen, entriesAfter: after, hasMajority: majority))
         }

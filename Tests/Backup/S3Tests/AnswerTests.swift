@@ -52,7 +52,8 @@ import Testing
     }
 
     @Test(arguments: [
-        (403, "SignatureDoesNotMatch", RetryDecision.correct(.credentials)), (403, "InvalidAccessKeyId", .correct(.credentials)),
+        (403, "SignatureDoesNotMatch", RetryDecision.correct(.credentials)),
+        (403, "InvalidAccessKeyId", .correct(.credentials)),
         (400, "ExpiredToken", .correct(.credentials)), (403, "RequestTimeTooSkewed", .correct(.clock)),
         (403, "InvalidObjectState", .report(.refused)),
         (403, "AccessDenied", .report(.denied)), (403, "", .report(.denied)), (404, "NoSuchBucket", .report(.unavailable)),

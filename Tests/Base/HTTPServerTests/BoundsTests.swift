@@ -23,7 +23,7 @@ struct BoundsTests {
 struct ConnectionLimiterTests {
     private static func second(_ number: Int) -> NIODeadline { .uptimeNanoseconds(UInt64(number) * 1_000_000_000) }
 
-    /// A doorkeeper with connections that are numbered, and since when each is idle.
+    /// A limiter with connections that are numbered, and since when each is idle.
     private struct Door {
         var limiter: ConnectionLimiter
         var idleSince: [Int: NIODeadline] = [:]
@@ -80,7 +80,9 @@ struct ConnectionLimiterTests {
     @Test("The owner gets in when all others are in use, and what is the owner's makes no room for them")
     func owner() {
         var listener = Door(room: 16, hasOwner: true)
-        for user in 1...14 as ClosedRange<UInt32> { #expect(listener.arrive(.user(user), isUsed: true) == .enters(leaving: [])) }
+        for user in 1...14 as ClosedRange<UInt32> {
+            #expect(listener.arrive(.user(user), isUsed: true) == .enters(leaving: []))
+        }
         #expect(listener.arrive(.user(20)) == .refused(.full(connections: 14), leaving: []))
         #expect(listener.arrive(.owner) == .enters(leaving: []))
         #expect(listener.arrive(.owner) == .enters(leaving: []))

@@ -195,7 +195,8 @@ struct AdoptCommandTests {
 
     @Test("What endangers data or quorum is in the way")
     func obstacles() async throws {
-        func obstacle(_ text: String, _ request: AdoptionRequest = Self.wish(), _ change: (inout OldEtcd) -> Void) async throws {
+        func obstacle(_ text: String, _ request: AdoptionRequest = Self.wish(), _ change: (inout OldEtcd) -> Void) async throws
+        {
             var etcd = OldEtcd()
             change(&etcd)
             let found = AdoptionFinding.all(of: try await Self.look(etcd), for: request).filter(\.isObstacle).map(\.text)

@@ -66,7 +66,8 @@ struct KubectlAliasTests {
         #expect(try await Self.run("get", "ec", "-o=name", "-ndefault").out == "etcdcluster/orders\n")
         let row = try await Self.run("get", "ec", "--no-headers")
         #expect(row.status == .done && row.out.hasPrefix("orders ") && row.out.split(separator: "\n").count == 1)
-        #expect(KubectlAliases.parted(["member", "-name", "a"]) == ["member", "-name", "a"], "etcd's own flags stay as they are")
+        #expect(
+            KubectlAliases.parted(["member", "-name", "a"]) == ["member", "-name", "a"], "etcd's own flags stay as they are")
         #expect(try await Self.run("status").notes.contains("did you mean describe?"))
     }
 

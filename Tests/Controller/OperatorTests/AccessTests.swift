@@ -136,7 +136,9 @@ struct AccessTests {
         }
     }
 
-    @Test("The hands tell a refusing member from a silent one, and find out whether it has a quorum", arguments: [false, true])
+    @Test(
+        "The executor tells a refusing member from a silent one, and finds out whether it has a quorum",
+        arguments: [false, true])
     func observed(hasQuorum: Bool) async {
         let refusal = EtcdError(.invalidArgument, "etcdserver: user name is empty")
         let connector = FakeConnector(
@@ -209,7 +211,9 @@ struct OneMember: Runtime {
             name: "orders-1", clientURL: "http://127.0.0.1:1", peerURL: "http://127.0.0.1:2", dataDirectory: "/orders-1")
         return [MemberProcess(place: place, pid: 1, startedAt: nil, data: .present, engine: .etcd)]
     }
-    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { try await self.members(of: cluster) }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+        try await self.members(of: cluster)
+    }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
     func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
@@ -221,7 +225,9 @@ struct OneMember: Runtime {
     func start(
         _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { throw Self.refusal }
-    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) { throw Self.refusal }
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
+        throw Self.refusal
+    }
     func retire(
         _ member: String, of cluster: RuntimeConfiguration, label: String
     ) async throws(RuntimeError) -> String? { throw Self.refusal }
@@ -231,6 +237,7 @@ struct OneMember: Runtime {
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataRequest? { throw Self.refusal }
     func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError) { throw Self.refusal }
 }

@@ -18,7 +18,7 @@ import Testing
 @testable import WALArchive
 
 /// What the controller does in production to a bucket, which is in memory here: `Decide` is not asked.
-@Suite("The controller's hands on a bucket")
+@Suite("The executor with a bucket")
 struct BucketExecutorTests {
     @Test("Snapshots are taken into it, the old ones removed, and one is restored; while it is away, nothing is half done")
     func life() async throws {
@@ -82,7 +82,7 @@ struct BucketExecutorTests {
     }
 }
 
-/// A machine with a controller's hands, and a cluster whose snapshots are in a bucket.
+/// A machine with a controller's executor, and a cluster whose snapshots are in a bucket.
 private struct Machine {
     let directory: String
     let bucket = HandsBucket()
@@ -159,7 +159,7 @@ private struct Machine {
         return manifest
     }
 
-    /// The snapshots that the hands see.
+    /// The snapshots that the executor sees.
     var listed: [String]? {
         get async { await self.executor.observe(self.cluster).snapshots?.snapshots.map(\.name) }
     }

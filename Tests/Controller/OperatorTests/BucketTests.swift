@@ -168,7 +168,8 @@ struct BucketTests {
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         func ready(_ code: BackupError.Code, since seconds: Int64) -> Condition? {
             var input = play.input
-            input.observed.storeTrouble = BackupStoreProblem(BackupError(code, "s3://b: no"), since: input.now - .seconds(seconds))
+            input.observed.storeTrouble = BackupStoreProblem(
+                BackupError(code, "s3://b: no"), since: input.now - .seconds(seconds))
             return decide(input).status.conditions.first { $0.type == "BackupReady" }
         }
         #expect(ready(.unavailable, since: 59)?.status == .true)

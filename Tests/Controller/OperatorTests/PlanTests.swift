@@ -79,7 +79,8 @@ private struct Site {
         let observer = LiveObserver(
             runtime: runtime, connector: FakeConnector { _ in [] }, archives: self.archives, clock: self.clock, disk: self.disk)
         return ClusterPlans(
-            objects: ObjectReader(self.store), observer: observer, clock: self.clock, baseDirectory: "/srv", zones: { _ in nil })
+            objects: ObjectReader(self.store), observer: observer, clock: self.clock, baseDirectory: "/srv", zones: { _ in nil }
+        )
     }
 
     /// Lets the controller look at a cluster that is paused, so that it does nothing else.

@@ -110,7 +110,8 @@ struct ReconcilerTests {
         let bench = try await Bench()
         try await bench.startSnapshot()
         for part in 0...2 {
-            bench.executor.reports.continuation.yield(ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
+            bench.executor.reports.continuation.yield(
+                ActionProgress(phase: "streaming", done: Int64(part) << 20, total: 4 << 20))
             try await waitUntil("it is reported") { bench.executor.reported.load(ordering: .sequentiallyConsistent) > part }
             try await bench.turn(after: .seconds(8))
         }

@@ -433,7 +433,9 @@ struct SentArchiveTests {
             return
         }
         question.stagesData = true
-        let error = await #expect(throws: ActionError.self) { try await executor.perform(.resolveTarget(question), on: cluster) }
+        let error = await #expect(throws: ActionError.self) {
+            try await executor.perform(.resolveTarget(question), on: cluster)
+        }
         #expect(error?.reason == ActionError.storeAway, "\(error?.message ?? "")")
     }
 

@@ -64,7 +64,9 @@ struct StoreOwnershipTests {
         #expect(ClusterPaths(cluster).snapshotOwner.succession == .supersedes("u1"))
         cluster.spec.bootstrap = BootstrapSpec()
         cluster.spec.bootstrap?.restore = RestoreSource(from: "/backups")
-        #expect(ClusterPaths(cluster).snapshotOwner.succession == .supersedesAny && !ClusterPaths(cluster).snapshotOwner.claimsStore)
+        #expect(
+            ClusterPaths(cluster).snapshotOwner.succession == .supersedesAny && !ClusterPaths(cluster).snapshotOwner.claimsStore
+        )
         cluster.status.token = "t"
         #expect(ClusterPaths(cluster).snapshotOwner.claimsStore)
     }

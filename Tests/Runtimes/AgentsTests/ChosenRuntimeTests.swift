@@ -104,13 +104,16 @@ private struct NamedRuntime: Runtime {
         _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { self.process }
     func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {}
-    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? { self.name }
+    func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
+        self.name
+    }
     func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataRequest? { DataRequest(place: self.place, directory: self.name) }
     func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError) {}
 }

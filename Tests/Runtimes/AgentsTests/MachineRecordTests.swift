@@ -171,7 +171,8 @@ struct MachineRecordTests {
             let names = try await next.objects.list(EtcdHost.self).items.map(\.metadata.name).sorted()
             #expect(names == (joined == 2 ? ["a", "b", "c"] : ["b"]))
             #expect(
-                try await next.objects.list(MemberLocationsRecord.self).items.map(\.members) == (joined == 2 ? [places.members] : []))
+                try await next.objects.list(MemberLocationsRecord.self).items.map(\.members)
+                    == (joined == 2 ? [places.members] : []))
         }
     }
 

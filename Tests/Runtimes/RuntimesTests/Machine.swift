@@ -134,7 +134,8 @@ extension ProcessRuntime {
         return try await self.tend(cluster)
     }
 
-    nonisolated func etcdctl(_ engine: TestEngine, _ places: [MemberLocation], _ arguments: [String]) async throws -> ToolResult {
+    nonisolated func etcdctl(_ engine: TestEngine, _ places: [MemberLocation], _ arguments: [String]) async throws -> ToolResult
+    {
         let endpoints = places.map(\.clientURL).joined(separator: ",")
         return try await self.run(
             engine.etcdctl, ["--endpoints", endpoints] + arguments, extra: ["ETCDCTL_API": "3"], timeLimit: .seconds(20))

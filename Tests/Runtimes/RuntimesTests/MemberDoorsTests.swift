@@ -7,7 +7,9 @@ internal import Testing
 
 @Suite("A member in a pod", .timeLimit(.minutes(5)))
 struct MemberDoorsTests {
-    private static func arguments(_ place: MemberLocation, _ security: MemberSecurity?, at listenAddresses: ListenAddresses?) -> [String] {
+    private static func arguments(
+        _ place: MemberLocation, _ security: MemberSecurity?, at listenAddresses: ListenAddresses?
+    ) -> [String] {
         var options = options([place])
         options.security = security
         return etcdArguments(

@@ -9,7 +9,7 @@ import Testing
 
 @Suite("What a restore moved aside")
 struct MovedAsideTests {
-    /// Restores with the controller's own hands, and returns what it reports.
+    /// Restores with the controller's own executor, and returns what it reports.
     private static func restore(
         _ name: String, _ source: RestoreSource, _ runner: inout Runner
     ) async throws -> EtcdRestoreStatus {

@@ -157,7 +157,8 @@ extension S3Client {
 
     /// Names the action, the file, and what to do.
     func error(_ request: S3Request, _ response: S3Response, _ code: BackupError.Code) -> BackupError {
-        let answered = response.code == "Status\(response.status)" ? "\(response.status)" : "\(response.status) \(response.code)"
+        let answered =
+            response.code == "Status\(response.status)" ? "\(response.status)" : "\(response.status) \(response.code)"
         let remedy = self.remedy(request, response)
         return BackupError(
             code, "\(self.uri(request.key)): \(request.action): \(answered): \(remedy)",

@@ -117,7 +117,9 @@ struct ConnectionLimiter {
         for client: Client, excess: Int, _ now: NIODeadline, _ idleSince: (Int) -> NIODeadline?
     ) -> [Int] {
         guard client == .owner || now >= self.nextSearch else { return [] }
-        let others = self.crowds.filter { $0.key != .owner }.sorted { $0.value.openConnections.count > $1.value.openConnections.count }
+        let others = self.crowds.filter { $0.key != .owner }.sorted {
+            $0.value.openConnections.count > $1.value.openConnections.count
+        }
         for (_, crowd) in others {
             let idle = Self.longestIdle(crowd.openConnections, excess: excess, idleSince)
             if !idle.isEmpty { return idle }

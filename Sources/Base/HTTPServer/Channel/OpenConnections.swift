@@ -51,7 +51,9 @@ final class OpenConnections: Sendable {
             let id = state.lastID
             state.openConnections[id] = guest
             let openConnections = state.openConnections
-            let verdict = state.limiter.connectionOpened(id, guest.client, at: .now()) { openConnections[$0]?.activity.idleSince }
+            let verdict = state.limiter.connectionOpened(id, guest.client, at: .now()) {
+                openConnections[$0]?.activity.idleSince
+            }
             switch verdict {
             case .enters(let leaving): return (id, nil as ConnectionRefusal?, leaving.map { ($0, openConnections[$0]) })
             case .refused(let refusal, let leaving): return (id, refusal, leaving.map { ($0, openConnections[$0]) })
@@ -76,7 +78,9 @@ final class OpenConnections: Sendable {
                 if state.openConnections[id] != nil { state.limiter.stayed(id, connection.client) }
             }
         }
-        connection.channel.eventLoop.execute { connection.channel.pipeline.syncOperations.fireUserInboundEventTriggered(wanted) }
+        connection.channel.eventLoop.execute {
+            connection.channel.pipeline.syncOperations.fireUserInboundEventTriggered(wanted)
+        }
     }
 
     /// The kernel's `struct ucred`.

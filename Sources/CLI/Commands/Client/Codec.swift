@@ -53,7 +53,8 @@ enum Codec {
 
     /// What a Kubernetes `Status` says; nil when it is none.
     static func status(_ response: [UInt8]) -> (reason: String, message: String)? {
-        guard let node = try? self.node(response), node["kind"]?.string == "Status", let message = node["message"]?.string else {
+        guard let node = try? self.node(response), node["kind"]?.string == "Status", let message = node["message"]?.string
+        else {
             return nil
         }
         return (node["reason"]?.string ?? "", message)

@@ -93,7 +93,7 @@ enum RestoreIntent: Hashable {
 }
 
 extension EtcdRestore {
-    /// See ``RestoreWish/agoAnnotation``.
+    /// See ``RestoreIntent/agoAnnotation``.
     var ago: TimeSpan? {
         get { self.metadata.annotations[RestoreIntent.agoAnnotation].flatMap { TimeSpan(argument: $0) } }
         set { self.metadata.annotations[RestoreIntent.agoAnnotation] = newValue?.description }

@@ -100,7 +100,9 @@ struct Restore: ControllerCommand {
 
     mutating func run() async throws {
         let command = self
-        guard self.files.isGiven else { return try await RequestCancellation.onSignal { try await command.runWithController() } }
+        guard self.files.isGiven else {
+            return try await RequestCancellation.onSignal { try await command.runWithController() }
+        }
         try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
     }
 
@@ -170,7 +172,7 @@ struct Restore: ControllerCommand {
     }
 
     /// Asks for a restore: an approved one, or a plan.
-    /// - Parameter ago: See ``RestoreWish/agoAnnotation``.
+    /// - Parameter ago: See ``RestoreIntent/agoAnnotation``.
     private func order(
         _ source: RestoreSource, _ ago: TimeSpan?, isApproved: Bool = false, in context: Context
     ) async throws -> EtcdRestore {

@@ -41,7 +41,9 @@ struct Snapshot: ControllerCommand {
             context.print("\(created.reference) created; follow it with:  quorate get es \(created.metadata.name) --watch")
             return
         }
-        let artifact = try await RequestCancellation.guarding(created, in: context) { try await self.awaitEnd(of: created, in: context) }
+        let artifact = try await RequestCancellation.guarding(created, in: context) {
+            try await self.awaitEnd(of: created, in: context)
+        }
         context.print(DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) })
     }
 

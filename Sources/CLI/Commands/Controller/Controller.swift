@@ -259,7 +259,8 @@ enum Controller {
 
     /// Opens the memory, and takes over what was found for it.
     private static func memory(
-        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock,
+        _ log: Logger
     ) async throws -> Memory {
         let memory = try await self.openMemory(options, deployment, connector, clock, log)
         do {
@@ -303,7 +304,8 @@ enum Controller {
     }
 
     private static func openMemory(
-        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock, _ log: Logger
+        _ options: RunOptions, _ deployment: OperatorDeployment?, _ connector: GRPCConnector, _ clock: SystemClock,
+        _ log: Logger
     ) async throws -> Memory {
         if !options.store.isEmpty {
             log.info("the state is kept in an etcd cluster", metadata: ["endpoints": "\(options.store.joined(separator: ","))"])

@@ -41,7 +41,8 @@ struct Rehearsal: Sendable {
         // No controller of this host is to find the member.
         settings.portDirectory = "\(directory.path)/ports"
         let runtime = ProcessRuntime(disk: disk, clock: clock, settings: settings)
-        var cluster = RuntimeConfiguration(name: "rehearsal", dataDirectory: directory.data, host: "127.0.0.1", engine: self.engine)
+        var cluster = RuntimeConfiguration(
+            name: "rehearsal", dataDirectory: directory.data, host: "127.0.0.1", engine: self.engine)
         cluster.uid = Self.token
         try await runtime.checkEngine(of: cluster)
 

@@ -5,7 +5,7 @@ public import Runtimes
 public import WALArchive
 
 extension LiveObserver {
-    /// Eyes for snapshots in directories of the disk that members are on, and in buckets.
+    /// An observer for snapshots in directories of the disk that members are on, and in buckets.
     public init(
         runtime: any RuntimeReader, connector: any EtcdConnector, archives: LogArchives,
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock, disk: any Disk,

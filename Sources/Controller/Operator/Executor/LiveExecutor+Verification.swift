@@ -11,7 +11,9 @@ internal import WALArchive
 
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
-    func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths) async throws -> SnapshotVerification {
+    func verify(
+        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths
+    ) async throws -> SnapshotVerification {
         let path = try SnapshotLocation.parse(manifest.uri).path
         let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
         return try await blocking {

@@ -6,7 +6,7 @@ internal import Recovery
 internal import Runtimes
 internal import WALArchive
 
-/// Builds the database that a ``TargetQuestion`` asks for, in the work directory of ``StagedData``. Previews and restores use
+/// Builds the database that a ``TargetQuery`` asks for, in the work directory of ``StagedData``. Previews and restores use
 /// the same code, so a plan and its result agree. Every call blocks, and changes no source.
 struct RestoreBuilder {
     let places: ClusterPaths

@@ -177,7 +177,7 @@ final class DataWatch: Sendable {
 }
 
 extension LiveExecutor {
-    /// The same hands, which compare members' data too.
+    /// The same executor, which compares members' data too.
     public func comparingData() -> LiveExecutor {
         var executor = self
         executor.dataWatch = DataWatch(self.clock)

@@ -75,11 +75,13 @@ extension LiveObserver {
             return seen
         }
         let others = observed.others(in: list, than: cluster)
-        responses += await self.ask(Self.unasked(others, adoption.spec.endpoints, responses).filter { !own.contains($0) }, adoption)
+        responses += await self.ask(
+            Self.unasked(others, adoption.spec.endpoints, responses).filter { !own.contains($0) }, adoption)
         Self.dropStrangers(&responses, of: clusterID, &seen, isNamed: false)
         // Behind an address that several members share, each call may meet another one.
         let advertised = Set(list.members.flatMap(\.clientURLs))
-        responses = responses.filter { advertised.contains($0.endpoint) } + responses.filter { !advertised.contains($0.endpoint) }
+        responses =
+            responses.filter { advertised.contains($0.endpoint) } + responses.filter { !advertised.contains($0.endpoint) }
         await self.fill(&seen, from: responses, list, of: cluster, observed)
         return seen
     }
@@ -111,7 +113,8 @@ extension LiveObserver {
         if let id = cluster.status.clusterID.flatMap({ UInt64($0, radix: 16) }) ?? observed.membership?.clusterID { return id }
         let answered = responses.filter { $0.status != nil }
         guard let first = answered.first, let id = first.status?.header.clusterID else {
-            seen.failure = responses.first.map { "\($0.endpoint): \($0.failure ?? "does not answer")" } ?? "no endpoint is named"
+            seen.failure =
+                responses.first.map { "\($0.endpoint): \($0.failure ?? "does not answer")" } ?? "no endpoint is named"
             return nil
         }
         guard let other = answered.first(where: { $0.status?.header.clusterID != id }) else { return id }

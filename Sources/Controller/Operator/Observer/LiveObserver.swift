@@ -26,7 +26,7 @@ public struct LiveObserver: ClusterObserver {
     /// How long one member may take to answer.
     static let probeTimeout = LiveExecutor.probeTimeout
 
-    /// Eyes for those who change nothing.
+    /// An observer that changes nothing.
     /// - Parameter archives: Of these only what they last found is read.
     public init(
         runtime: any RuntimeReader, connector: any EtcdConnector,
@@ -180,7 +180,9 @@ private struct ClaimingRuntimeReader: RuntimeReader {
     func displaced(_ known: [MemberLocation], of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         try await self.runtime.displaced(known, of: cluster)
     }
-    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) { try await self.runtime.checkEngine(of: cluster) }
+    func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
+        try await self.runtime.checkEngine(of: cluster)
+    }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] {
         try await self.runtime.strangers(of: cluster)
     }

@@ -41,7 +41,8 @@ extension Conditions {
     private static func concernsMembers(_ blocked: BlockedAction) -> Bool {
         let actions = [
             "Everything", "Bootstrap", "Provision", "Start", "Restart", "AddMember", "AddLearner", "Promote", "Replace",
-            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete", DecisionBuilder.takeOver,
+            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete",
+            DecisionBuilder.takeOver,
         ]
         return actions.contains { blocked.action == $0 || blocked.action.hasPrefix("\($0) ") }
     }
@@ -120,7 +121,8 @@ extension Conditions {
             let reason = self.builder.goesBack ? "DowngradeRefused" : "UpgradeRefused"
             return self.make("AllMembersUpdated", .false, reason, refusal)
         }
-        let what = others.isEmpty ? "with older options" : "another engine than \(self.builder.engineDescription), or older options"
+        let what =
+            others.isEmpty ? "with older options" : "another engine than \(self.builder.engineDescription), or older options"
         let names = outdated.map(\.name).joined(separator: ", ")
         return self.make(
             "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
@@ -135,7 +137,8 @@ extension Conditions {
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still of the adopted cluster.")
             ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.builder.name)")
-            ?? condition(self.builder.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
+            ?? condition(
+                self.builder.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
     }
 }
 

@@ -5,7 +5,9 @@ internal import Runtimes
 extension Conditions {
     /// There only while members run a release of etcd that may lose entries. The cluster is well all the same, so it is True.
     func updateAdvised() -> Condition? {
-        DecisionBuilder.entryLoss(self.status.members).map { self.make(DecisionBuilder.updateAdvised, .true, "EtcdMayLoseEntries", $0) }
+        DecisionBuilder.entryLoss(self.status.members).map {
+            self.make(DecisionBuilder.updateAdvised, .true, "EtcdMayLoseEntries", $0)
+        }
     }
 }
 

@@ -5,7 +5,7 @@ internal import Platform
 internal import Resources
 
 /// The conditions of a cluster. What cannot be observed is Unknown. An old value is kept only where quorum is out of sight for
-/// so short a time that it says nothing; see ``Draft/isLossPassing``.
+/// so short a time that it says nothing; see ``DecisionBuilder/isLossPassing``.
 struct Conditions {
     let builder: DecisionBuilder
     let status: EtcdClusterStatus
@@ -129,11 +129,14 @@ struct Conditions {
         if let problem = self.builder.ownershipProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
-        if let problem = self.builder.ephemeralStore, self.builder.spec.backup != nil || self.status.backup.lastSnapshot != nil {
+        if let problem = self.builder.ephemeralStore, self.builder.spec.backup != nil || self.status.backup.lastSnapshot != nil
+        {
             let remedy = "Use a bucket, or a directory below ./backups with the operator's claim."
             return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
         }
-        if let problem = self.builder.storeProblem { return self.make("BackupReady", .unknown, problem.reason, problem.message) }
+        if let problem = self.builder.storeProblem {
+            return self.make("BackupReady", .unknown, problem.reason, problem.message)
+        }
         if let failure = self.status.backup.lastFailure {
             return self.make("BackupReady", .false, "SnapshotFailed", failure)
         }
@@ -145,7 +148,9 @@ struct Conditions {
         if let damaged = self.builder.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
             return self.make("BackupReady", .false, "DamagedSnapshot", "\(name): \(damaged[name] ?? "")")
         }
-        if let problem = self.builder.archiveProblem { return self.make("BackupReady", .false, problem.reason, problem.message) }
+        if let problem = self.builder.archiveProblem {
+            return self.make("BackupReady", .false, problem.reason, problem.message)
+        }
         if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {
             return self.make("BackupReady", .false, "NoSnapshot", "There is none any more: the last one was \(last.uri)")
         }

@@ -102,7 +102,8 @@ struct MemberGateway: Sendable {
     /// Writes a line for each message of a call, and one for its error.
     /// - Parameter end: Cancelling it cancels the call.
     private func write(
-        _ first: ResponsePipe.Item?, _ pipe: ResponsePipe, _ route: GatewayRoute, _ end: Task<Void, Never>, to writer: HTTP1Writer
+        _ first: ResponsePipe.Item?, _ pipe: ResponsePipe, _ route: GatewayRoute, _ end: Task<Void, Never>,
+        to writer: HTTP1Writer
     ) async throws {
         defer { end.cancel() }
         try await withTaskCancellationHandler {

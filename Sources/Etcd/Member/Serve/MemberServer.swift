@@ -144,7 +144,8 @@ public final class MemberServer: Sendable {
                     transport.update(core)
                     core.recordReleases((try? transport.releases(timeout: .seconds(1)).wait()) ?? [:])
                     try core.checkHashes(transport)
-                    let eventLogger = MemberEventLogger(core, isJoining: joined != nil, opening: circumstances.uptime, clock, log)
+                    let eventLogger = MemberEventLogger(
+                        core, isJoining: joined != nil, opening: circumstances.uptime, clock, log)
                     let thread = MemberThread(core, services, server, transport, clock, eventLogger)
                     opened.resume(returning: .success(Opened(transport: transport, remarks: remarks)))
                     if let failure = thread.run() { onEnd(failure) }

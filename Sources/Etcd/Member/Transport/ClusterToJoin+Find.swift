@@ -58,7 +58,8 @@ extension ClusterToJoin {
             client.send(.GET, $0, PeerPath.members, timeout: .seconds(1))
         }
         for response in try await EventLoopFuture.whenAllComplete(responses, on: client.group.next()).get() {
-            guard let response = try? response.get(), response.status == 200, let members = try? PeerMembers.read(response.body) else {
+            guard let response = try? response.get(), response.status == 200, let members = try? PeerMembers.read(response.body)
+            else {
                 continue
             }
             for member in members where member.id == own.id { try self.checkIsNew(member, configuration) }

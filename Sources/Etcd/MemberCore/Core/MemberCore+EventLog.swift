@@ -23,7 +23,7 @@ extension MemberCore {
         return view
     }
 
-    /// A chronicle of this member.
+    /// A new event log for this member.
     package func eventLog(at uptime: Duration) -> MemberEventLog {
         MemberEventLog(
             self.identity, electionTimeout: self.configuration.electionTimeout,

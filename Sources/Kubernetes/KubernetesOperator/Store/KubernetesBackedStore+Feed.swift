@@ -22,7 +22,7 @@ extension KubernetesBackedStore {
 
     /// Makes the store what Kubernetes has: objects with their statuses, and records. It comes before all other writes, and may
     /// be called again.
-    /// - Throws: ``PushedStoreError``, and the errors of the store and of Kubernetes.
+    /// - Throws: ``KubernetesBackedStoreError``, and the errors of the store and of Kubernetes.
     package func load() async throws {
         var records = try await self.records.load()
         records[KubernetesObjects.owner] = try await self.checkOwner(records[KubernetesObjects.owner])

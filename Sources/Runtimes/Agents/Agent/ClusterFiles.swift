@@ -28,7 +28,9 @@ struct ClusterFiles: Sendable {
         }
     }
 
-    func read(_ path: String, at offset: Int64, count: Int, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [UInt8] {
+    func read(
+        _ path: String, at offset: Int64, count: Int, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> [UInt8] {
         try await self.runtime.requireOwn(path, of: cluster)
         guard offset >= 0, count >= 0 else { throw RuntimeError(.other, "\(path): there is no part at \(offset)") }
         return try await self.onDisk { (disk) throws(DiskError) in

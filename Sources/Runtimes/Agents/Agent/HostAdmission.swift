@@ -41,7 +41,8 @@ enum HostAdmission: Hashable {
         }
         let isDeleted = known.metadata.deletionTimestamp != nil
         if known.isSame(as: request) || known.spec.address == request.spec.address {
-            self = .replace(isDeleted ? request : known.renewed(by: request), former: nil, remark: known.remark(on: request, hadMembers))
+            self = .replace(
+                isDeleted ? request : known.renewed(by: request), former: nil, remark: known.remark(on: request, hadMembers))
         } else if isDeleted {
             self = .replace(request, former: hadMembers ? known.former : nil, remark: hadMembers ? known.farewell : nil)
         } else {

@@ -47,7 +47,7 @@ struct MemberReadiness: Sendable {
     /// Asks the member; nil where it does not answer.
     let ask: @Sendable (_ path: String) async -> (status: UInt, text: String)?
 
-    /// - Parameter url: See ``MemberDoors/healthURL``.
+    /// - Parameter url: See ``ListenAddresses/healthURL``.
     init(url: String) {
         self.init { path in
             // The kubelet waits for five seconds.

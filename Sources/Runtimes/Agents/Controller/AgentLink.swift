@@ -134,7 +134,8 @@ package struct AgentLink: Sendable {
             .stop(member: member, grace: grace), of: cluster, as: Done.self, timeout: grace + AgentClient.changeTimeout)
     }
 
-    package func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
+    package func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
+    {
         try await self.ask(.retire(member: member, label: label), of: cluster, as: String?.self).map { self.here($0) }
     }
 
@@ -166,7 +167,8 @@ package struct AgentLink: Sendable {
 
     /// Sends a directory of data, and has the agent put it in place.
     package func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData,
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData,
         through caller: AgentCaller
     ) async throws(RuntimeError) {
         var isFirst = true
@@ -207,7 +209,9 @@ package struct AgentLink: Sendable {
         }
     }
 
-    package func read(_ place: HostPath, of cluster: RuntimeConfiguration, at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+    package func read(
+        _ place: HostPath, of cluster: RuntimeConfiguration, at offset: Int64, count: Int
+    ) throws(DiskError) -> [UInt8] {
         try self.wait(place, cluster, .read(path: place.path, offset: offset, count: count), Done.self).bytes
     }
 

@@ -273,7 +273,8 @@ public final class Hosts: Runtime {
         try await self.link(toMachineOf: member, cluster).stop(member, of: cluster, grace: grace)
     }
 
-    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
+    {
         try await self.link(toMachineOf: member, cluster).retire(member, of: cluster, label: label)
     }
 
@@ -292,7 +293,8 @@ public final class Hosts: Runtime {
     }
 
     public func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError) {
         let link = try self.link(toMachineOf: member, cluster)
         try await link.fill(member, of: cluster, from: origin, with: directory, report: report, through: self.caller)

@@ -46,7 +46,8 @@ extension Machine: Runtime {
         return hasDatabase && log.contains { $0.hasSuffix(".wal") } ? .present : place.ran ? .lost : .empty
     }
 
-    func secure(_ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) throws(RuntimeError) {
+    func secure(_ member: String, of cluster: RuntimeConfiguration, with certificates: MemberCertificates) throws(RuntimeError)
+    {
         throw RuntimeError(.refused, "simulated members speak clear text")
     }
 
@@ -197,7 +198,8 @@ extension Machine: Runtime {
     }
 
     func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) throws(RuntimeError) {
         guard let place = self.places[member] else {
             throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")

@@ -14,7 +14,9 @@ struct FleetRuntime: Runtime {
     func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         self.clusters[cluster.name]?.seen.processes ?? []
     }
-    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { try await self.members(of: cluster) }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+        try await self.members(of: cluster)
+    }
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
     func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
@@ -27,7 +29,9 @@ struct FleetRuntime: Runtime {
     func start(
         _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { throw Self.unused }
-    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) { throw Self.unused }
+    func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
+        throw Self.unused
+    }
     func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
         throw Self.unused
     }
@@ -37,7 +41,8 @@ struct FleetRuntime: Runtime {
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataRequest? { throw Self.unused }
     func fill(
-        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String, report: RestoredData
+        _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,
+        report: RestoredData
     ) async throws(RuntimeError) { throw Self.unused }
 }
 

@@ -21,7 +21,7 @@ final class KubernetesDesk {
     static let snapshot = KubernetesKind("quorate.dev", "v1alpha1", "EtcdSnapshot", "etcdsnapshots")
     static let restore = KubernetesKind("quorate.dev", "v1alpha1", "EtcdRestore", "etcdrestores")
 
-    /// Pauses end at once, except that of ``PushedStore/follow()``: tests decide when it tries again.
+    /// Pauses end at once, except that of ``KubernetesBackedStore/follow()``: tests decide when it tries again.
     let clock = TestClock { $0 != KubernetesBackedStore.pause }
     let log = LogLines()
     let server: FakeKubernetes

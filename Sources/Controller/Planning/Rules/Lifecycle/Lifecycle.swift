@@ -22,7 +22,9 @@ extension DecisionBuilder {
                 self.operation?.step = .forget
                 return self.act(.forget, why: "The cluster never had a member.")
             }
-            self.block("Delete", failure, until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes can be seen")
+            self.block(
+                "Delete", failure,
+                until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes can be seen")
             return self.wait(failure, for: .seconds(1))
         }
         // Kubernetes first takes the owner off the pods, and then removes its finalizer.

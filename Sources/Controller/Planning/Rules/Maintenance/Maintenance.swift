@@ -77,7 +77,9 @@ extension DecisionBuilder {
     }
 
     /// Defragments a member. A leader first hands over, since a member does nothing else while it rewrites its database.
-    private mutating func defragment(_ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false) -> RuleResult? {
+    private mutating func defragment(
+        _ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false
+    ) -> RuleResult? {
         if member.name == self.view.leader, let heir = self.followersFirst.first(where: { $0.name != member.name }),
             let id = heir.entry?.id
         {

@@ -31,7 +31,8 @@ public struct Absences: Sendable, Hashable {
     ///   - busy: A member that is not expected to respond, because it is being defragmented.
     ///   - restarts: When each member was last started.
     mutating func observe(
-        _ view: ClusterView?, unreachable: [String], busy: String? = nil, _ restarts: [String: ClusterMemory.Attempt], now: Timestamp
+        _ view: ClusterView?, unreachable: [String], busy: String? = nil, _ restarts: [String: ClusterMemory.Attempt],
+        now: Timestamp
     ) {
         let last = self.observedAt ?? now
         self.observedAt = now

@@ -20,7 +20,9 @@ extension DecisionBuilder {
             let duration = self.memory.absences.unreachable[name] ?? .zero
             let isUnreachable = process.isUnreachable && !self.awaitsPod(process) && (before || duration >= self.timeout)
             self.memory.reportedUnreachable[name] = isUnreachable
-            if isUnreachable != before { self.reportReachability(of: name, at: process.place.host ?? "", isUnreachable: isUnreachable) }
+            if isUnreachable != before {
+                self.reportReachability(of: name, at: process.place.host ?? "", isUnreachable: isUnreachable)
+            }
         }
     }
 

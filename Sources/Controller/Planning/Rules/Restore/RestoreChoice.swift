@@ -110,7 +110,8 @@ extension DecisionBuilder {
     /// The data directories of the old members that have their data, and have not been moved aside.
     private var dataInPlace: [String] {
         guard self.restoration == nil || self.holdsOldMembers else { return [] }
-        return self.view.members.compactMap(\.process).filter { $0.data == .present && !$0.isUnreachable }.map(\.place.dataDirectory)
+        return self.view.members.compactMap(\.process).filter { $0.data == .present && !$0.isUnreachable }.map(
+            \.place.dataDirectory)
     }
 
     /// The data directories of the old members, wherever they are now.

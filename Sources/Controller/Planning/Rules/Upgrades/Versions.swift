@@ -62,7 +62,8 @@ extension DecisionBuilder {
         else { return nil }
         return self.act(
             .cancelDowngrade(via: self.view.endpoints),
-            why: "The cluster is on its way back to etcd \(target), and the spec says \(self.engineDescription).", yielding: true)
+            why: "The cluster is on its way back to etcd \(target), and the spec says \(self.engineDescription).",
+            yielding: true)
     }
 
     /// Whether members may be restarted with the engine of the spec as far as their data goes.

@@ -107,7 +107,8 @@ extension ProcessRuntime {
         try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
-    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String? {
+    public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
+    {
         let directory = try cluster.memberDirectory(member)
         guard try RuntimeError.onDisk({ () throws(DiskError) in try self.disk.stat(directory.path) }) != nil else { return nil }
         _ = try self.record(in: directory, of: cluster)
@@ -257,7 +258,9 @@ extension ProcessRuntime {
     }
 
     /// Whether a member has data of this origin, so that there is nothing to fill.
-    public func holds(_ origin: DataOrigin, _ member: String, of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Bool {
+    public func holds(
+        _ origin: DataOrigin, _ member: String, of cluster: RuntimeConfiguration
+    ) async throws(RuntimeError) -> Bool {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.look(at: directory, of: cluster) else { return false }
         return try self.holds(origin, directory, record)
