@@ -1,6 +1,5 @@
 package import Domain
 internal import EtcdWire
-internal import Platform
 package import Resources
 internal import Runtimes
 

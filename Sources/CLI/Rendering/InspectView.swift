@@ -1,6 +1,5 @@
 internal import Domain
 internal import EtcdWire
-internal import Platform
 package import Recovery
 
 /// What `verify` prints.

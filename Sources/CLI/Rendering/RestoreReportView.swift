@@ -1,5 +1,3 @@
-internal import Domain
-internal import Platform
 package import Recovery
 
 /// What `restore --data-dir` prints.

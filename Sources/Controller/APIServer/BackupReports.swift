@@ -1,4 +1,3 @@
-internal import ControllerRuntime
 public import Resources
 
 extension PlanProvider {

@@ -1,4 +1,3 @@
-internal import ControllerRuntime
 internal import Platform
 internal import Resources
 internal import Runtimes

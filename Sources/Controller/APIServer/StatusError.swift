@@ -1,5 +1,4 @@
 internal import ControllerRuntime
-internal import EtcdAPI
 internal import Resources
 internal import YAML
 

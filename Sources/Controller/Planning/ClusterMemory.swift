@@ -2,7 +2,6 @@ internal import Backups
 public import ClusterState
 public import Platform
 public import Resources
-internal import Runtimes
 
 /// What the controller remembers between two turns. It may lose all of it without harm.
 public struct ClusterMemory: Sendable, Hashable {

@@ -1,7 +1,6 @@
 package import ClusterState
 internal import Domain
 package import EtcdWire
-internal import Platform
 package import Resources
 package import Runtimes
 

@@ -1,5 +1,4 @@
 public import Platform
-internal import YAML
 
 /// How far `spec.bootstrap.adopt` has come, from its approval on.
 public struct AdoptionStatus: Sendable, Hashable {

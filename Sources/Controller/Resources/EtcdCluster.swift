@@ -1,5 +1,4 @@
 public import Domain
-internal import Platform
 
 /// A cluster as its owner wants it, and as it was last seen.
 public struct EtcdCluster: Resource, Hashable {

@@ -1,5 +1,3 @@
-internal import YAML
-
 /// What is remembered of the last restore of a cluster, to take it back.
 public struct LastRestore: Sendable, Hashable {
     /// The restore's name, by which the data that it moved aside is found; empty where the spec asked for it.

@@ -1,5 +1,4 @@
 public import Platform
-internal import Synchronization
 
 /// Where the API server is, and who we are there.
 public struct KubernetesAccess: Sendable {

@@ -2,7 +2,6 @@ package import ClusterState
 package import KubernetesClient
 package import Operator
 internal import PKI
-internal import Platform
 package import Resources
 internal import YAML
 

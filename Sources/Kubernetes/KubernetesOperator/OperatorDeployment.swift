@@ -6,7 +6,6 @@ internal import Glibc
 package import KubernetesClient
 package import Logging
 package import Operator
-internal import PKI
 package import Platform
 internal import Runtimes
 internal import Synchronization

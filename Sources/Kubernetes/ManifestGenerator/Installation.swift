@@ -1,5 +1,3 @@
-internal import YAML
-
 /// What `kubectl apply` needs to have the controller run on Kubernetes, and the Helm chart with the same objects.
 public enum Installation {
     /// - Parameter version: Of the program: the image is `quorate:VERSION`.

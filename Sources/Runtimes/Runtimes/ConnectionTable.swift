@@ -1,5 +1,3 @@
-internal import Platform
-
 /// The connections of this machine, as `/proc/net/tcp` and `/proc/net/tcp6` tell of them (proc(5)).
 struct ConnectionTable: Sendable {
     struct End: Hashable, Sendable {

@@ -1,5 +1,4 @@
 internal import Glibc
-internal import Platform
 
 /// How an etcd was started that runs on this machine, whoever did it: read from `/proc`.
 struct FoundCommand: Sendable, Hashable {

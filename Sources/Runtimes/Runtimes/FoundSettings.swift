@@ -1,5 +1,3 @@
-internal import Platform
-
 /// What an etcd that somebody started runs with, by the names of its flags.
 enum FoundSettings {
     /// Of a command line without the program. etcd's switches stand without a value: then none follows that could be taken for

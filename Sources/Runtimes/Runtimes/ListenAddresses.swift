@@ -1,5 +1,3 @@
-internal import Platform
-
 /// The fixed listen addresses of the one member in a pod.
 public struct ListenAddresses: Sendable, Hashable {
     /// An address, without brackets: etcd does not listen on names. What the member advertises is ``RuntimeConfiguration/host``.

@@ -1,5 +1,3 @@
-internal import Platform
-
 /// What else than a controller would start an etcd again once it ends.
 enum Restarter: Hashable, Sendable {
     case unit(ServiceUnit)

@@ -1,5 +1,4 @@
 internal import Domain
-internal import Platform
 
 /// What a member keeps of the time before it was taken over: where its data is, where clients and members reach it, and the
 /// settings that no spec has. Its own directory has a link to the data.

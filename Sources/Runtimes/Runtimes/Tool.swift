@@ -7,11 +7,6 @@ struct ToolResult: Sendable {
     var ending: Ending
     /// Its standard output and error, up to a megabyte.
     var output: String
-
-    /// The last lines of the output.
-    var lastOutput: String {
-        self.output.split(separator: "\n").suffix(3).joined(separator: "; ")
-    }
 }
 
 extension ProcessRuntime {

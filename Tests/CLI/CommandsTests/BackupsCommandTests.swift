@@ -40,7 +40,6 @@ struct BackupsCommandTests {
         return report
     }
 
-    /// `docs/recovery.md` shows the same.
     @Test("It prints snapshots, times and commands")
     func text() async throws {
         let response = Self.report.json()

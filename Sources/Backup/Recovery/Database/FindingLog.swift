@@ -19,11 +19,6 @@ struct FindingLog {
         self.add(Finding(file, at: offset, what, isDamage: isDamage))
     }
 
-    mutating func add(contentsOf other: FindingLog) {
-        for finding in other.findings { self.add(finding) }
-        self.unlisted += other.unlisted
-    }
-
     /// Everything, with a last word on what is not listed.
     func all(of file: String) -> [Finding] {
         guard self.unlisted > 0 else { return self.findings }

@@ -3,7 +3,6 @@ internal import Certificates
 internal import Domain
 internal import KubernetesOperator
 internal import Platform
-internal import Rendering
 internal import YAML
 
 /// How the controller is found, and in which namespace a command looks.

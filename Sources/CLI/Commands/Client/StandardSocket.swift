@@ -1,7 +1,6 @@
 internal import Domain
 internal import Glibc
 internal import Platform
-internal import Rendering
 
 /// Where a controller listens, and is looked for, when nothing else is said: a socket that only its owner can open.
 struct StandardSocket {

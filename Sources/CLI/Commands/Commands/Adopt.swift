@@ -1,6 +1,5 @@
 internal import Adoption
 internal import ArgumentParser
-internal import Certificates
 internal import Domain
 internal import EtcdAPI
 internal import EtcdClient

@@ -3,7 +3,6 @@ internal import Domain
 internal import Platform
 internal import Rendering
 internal import Resources
-internal import YAML
 
 struct HostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,5 @@
 internal import ArgumentParser
 internal import Domain
-internal import Platform
 internal import Recovery
 internal import Rendering
 internal import Runtimes

@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import Platform
 
 struct RestoreFiles: ParsableCommand {
     static let configuration = CommandConfiguration(

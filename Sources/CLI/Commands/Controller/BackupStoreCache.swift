@@ -1,6 +1,5 @@
 internal import Backups
 internal import Platform
-internal import Rendering
 internal import S3
 internal import Synchronization
 internal import WALArchive

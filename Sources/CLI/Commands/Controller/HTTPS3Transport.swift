@@ -69,10 +69,3 @@ struct HTTPS3Transport: S3Transport {
         }
     }
 }
-
-extension S3Files {
-    /// The files of a bucket, over the network.
-    convenience init(_ place: S3Location, environment: [String: String]) throws(BackupError) {
-        try self.init(place, environment: environment, over: HTTPS3Transport())
-    }
-}

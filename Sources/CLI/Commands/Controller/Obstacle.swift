@@ -1,6 +1,5 @@
 internal import ControllerRuntime
 internal import Operator
-internal import Platform
 
 /// Why the controller is not ready.
 struct Obstacle: Hashable {

@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Platform
-internal import Rendering
 internal import ServiceLifecycle
 internal import Synchronization
 

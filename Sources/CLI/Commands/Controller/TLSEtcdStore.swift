@@ -1,6 +1,5 @@
 internal import EtcdAPI
 internal import EtcdClient
-internal import EtcdWire
 
 /// A state store in an external etcd cluster, over TLS. Each call uses the certificates that are in the files at that time.
 struct TLSEtcdStore: ForwardingStore {

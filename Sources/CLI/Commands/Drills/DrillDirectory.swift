@@ -1,7 +1,6 @@
 internal import Domain
 internal import Glibc
 internal import Platform
-internal import Rendering
 internal import Runtimes
 
 /// A directory that a drill has to itself, and that goes with it. Its lock says that the drill still runs.

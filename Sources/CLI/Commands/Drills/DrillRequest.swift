@@ -1,5 +1,4 @@
 internal import Domain
-internal import Drills
 internal import Resources
 
 /// The cluster and the steps of a drill, from the command line.

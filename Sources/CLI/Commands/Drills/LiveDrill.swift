@@ -1,8 +1,6 @@
 internal import Domain
 internal import Drills
-internal import EtcdAPI
 internal import EtcdClient
-internal import EtcdWire
 internal import Glibc
 internal import Platform
 internal import Rendering

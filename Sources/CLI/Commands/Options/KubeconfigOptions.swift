@@ -1,7 +1,5 @@
 internal import ArgumentParser
-internal import Domain
 internal import KubernetesOperator
-internal import Platform
 
 /// Which Kubernetes is meant, and who we are there.
 struct KubeconfigOptions: ParsableArguments {

@@ -4,7 +4,6 @@ internal import Certificates
 internal import KubernetesOperator
 internal import Operator
 internal import Platform
-internal import Rendering
 
 /// `quorate run --kubernetes`.
 struct KubernetesRunOptions: ParsableArguments {

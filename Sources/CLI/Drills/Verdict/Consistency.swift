@@ -1,7 +1,5 @@
 internal import EtcdWire
 internal import Linearizability
-internal import Platform
-internal import Resources
 
 extension DrillReport {
     /// Notes each promise of etcd that what the clients saw does not keep to. Missing writes are told by themselves, and what

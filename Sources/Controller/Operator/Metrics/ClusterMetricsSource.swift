@@ -1,5 +1,4 @@
 internal import ClusterState
-internal import ControllerRuntime
 internal import Planning
 internal import Platform
 internal import Resources

@@ -1,9 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import EtcdWire
-internal import Platform
 internal import Resources
-internal import Runtimes
 
 // Background jobs: when they are cancelled, and which actions may run beside them.
 

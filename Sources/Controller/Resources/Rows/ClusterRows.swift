@@ -1,5 +1,3 @@
-internal import Platform
-
 extension EtcdCluster: ShownResource {
     public static let rows: [Row<EtcdCluster>] = [
         Row("Name", "The cluster's name.") { cluster, _ in .word(cluster.metadata.name) },

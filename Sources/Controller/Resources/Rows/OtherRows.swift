@@ -1,5 +1,3 @@
-internal import Platform
-
 extension EtcdSnapshot: ShownResource {
     public static let rows: [Row<EtcdSnapshot>] = [
         Row("Name", "The snapshot's name.") { snapshot, _ in .word(snapshot.metadata.name) },

@@ -80,11 +80,6 @@ public struct Cron: Sendable, Hashable, CustomStringConvertible {
         let inWeek = self.daysOfWeek.has(day.weekday)
         return self.matchesEitherDay ? inMonth || inWeek : inMonth && inWeek
     }
-
-    /// Whether the schedule has a run in this minute of the clock on the wall.
-    func matches(_ time: CivilTime) -> Bool {
-        self.minutes.has(time.minute) && self.hours.has(time.hour) && self.matches(day: time)
-    }
 }
 
 extension UInt64 {

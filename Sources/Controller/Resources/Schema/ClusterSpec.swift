@@ -1,6 +1,5 @@
 internal import Domain
 internal import Platform
-internal import YAML
 
 extension EtcdClusterSpec: Fielded {
     package static var blank: EtcdClusterSpec { EtcdClusterSpec() }

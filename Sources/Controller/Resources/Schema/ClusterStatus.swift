@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 extension EtcdClusterStatus: Fielded {
     package static var blank: EtcdClusterStatus { EtcdClusterStatus() }

@@ -1,4 +1,3 @@
-internal import Platform
 public import YAML
 
 extension EtcdDrill: Fielded {

@@ -1,6 +1,4 @@
 internal import Domain
-internal import Platform
-internal import YAML
 
 extension EtcdSnapshotSpec: Fielded {
     package static var blank: EtcdSnapshotSpec { EtcdSnapshotSpec(clusterRef: "") }

@@ -1,5 +1,3 @@
-internal import YAML
-
 extension RestartStatus: Fielded {
     package static var blank: RestartStatus { RestartStatus(order: "") }
 

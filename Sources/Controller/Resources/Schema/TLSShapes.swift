@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 extension TLSSpec: Fielded {
     package static var blank: TLSSpec { TLSSpec() }

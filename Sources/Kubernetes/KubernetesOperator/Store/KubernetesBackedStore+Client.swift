@@ -1,4 +1,3 @@
-internal import ControllerRuntime
 package import EtcdAPI
 package import EtcdWire
 internal import KubernetesClient

@@ -1,5 +1,4 @@
 internal import APIServer
-internal import ControllerRuntime
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient

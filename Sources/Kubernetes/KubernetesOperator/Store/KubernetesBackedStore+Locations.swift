@@ -1,10 +1,8 @@
 internal import APIServer
-internal import ControllerRuntime
 internal import Digests
 internal import EtcdAPI
 internal import EtcdWire
 internal import Operator
-internal import Platform
 internal import Resources
 internal import YAML
 

@@ -2,7 +2,6 @@ internal import APIServer
 internal import ClusterState
 internal import KubernetesClient
 internal import Operator
-internal import Platform
 internal import Resources
 internal import YAML
 

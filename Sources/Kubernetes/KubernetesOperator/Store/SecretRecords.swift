@@ -1,5 +1,4 @@
 internal import KubernetesClient
-internal import Logging
 internal import Platform
 internal import Synchronization
 internal import YAML
@@ -27,8 +26,6 @@ final class SecretRecords: Sendable {
         self.client = client
         self.namespace = namespace
     }
-
-    subscript(key: String) -> [UInt8]? { self.state.withLock { $0.records[key]?.value } }
 
     // MARK: Names
 

@@ -1,4 +1,3 @@
-internal import Certificates
 internal import HTTPServer
 internal import NIOCore
 internal import NIOHTTP1

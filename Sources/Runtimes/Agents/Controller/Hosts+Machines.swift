@@ -1,6 +1,4 @@
-internal import Certificates
 public import ControllerRuntime
-internal import EtcdAPI
 internal import Logging
 internal import Operator
 public import Platform

@@ -1,4 +1,3 @@
-internal import Resources
 public import Runtimes
 internal import Synchronization
 

@@ -1,6 +1,4 @@
-internal import Resources
 public import Runtimes
-internal import Synchronization
 
 /// Members of etcd on the machines with agents that somebody else started.
 extension Hosts {

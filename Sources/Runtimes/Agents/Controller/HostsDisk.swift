@@ -1,5 +1,4 @@
 public import Platform
-internal import Runtimes
 internal import Synchronization
 
 /// This machine's disk, and through the agents the members' files elsewhere, which can only be read. Their paths begin with the

@@ -1,7 +1,6 @@
 internal import Backups
 internal import ClusterState
 internal import Domain
-internal import Platform
 internal import Resources
 internal import Runtimes
 

@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import Domain
 internal import EtcdWire
-internal import Platform
 internal import Resources
 internal import Runtimes
 

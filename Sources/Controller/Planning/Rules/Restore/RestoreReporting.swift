@@ -3,7 +3,6 @@ internal import ClusterState
 internal import Domain
 internal import Platform
 public import Resources
-internal import Runtimes
 
 // The plan and the report of a restore. Both are made from the same values, so they agree.
 

@@ -1,5 +1,4 @@
 internal import ClusterState
-internal import Platform
 internal import Resources
 
 // Members that refuse the controller. A refusal is an answer: such a member runs, and what is wrong, if anything, is between
