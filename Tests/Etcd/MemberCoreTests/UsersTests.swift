@@ -151,7 +151,7 @@ struct UsersTests {
     }
 
     @Test("A member that has not applied a login yet waits for it instead of refusing the token")
-    func tardy() throws {
+    func pendingAuth() throws {
         let used = try UsedCluster(3)
         let behind = (used.leader + 1) % 3
         used.cluster.cutOff = [behind]

@@ -249,9 +249,9 @@ enum Controller {
         var close: @Sendable () async -> Void
 
         /// Why the controller is not ready; empty where it is.
-        func obstacles(to controller: ClusterController) -> [Obstacle] {
+        func obstacles(to controller: ClusterController) -> [NotReadyReason] {
             if let kubernetes, !kubernetes.held.isOpen, kubernetes.isStandby() { return [] }
-            return Obstacle.all(
+            return NotReadyReason.all(
                 holdsLease: self.kubernetes?.held.isOpen, storeProblem: self.client.problem, isAlone: self.isAlone,
                 standing: controller.standing)
         }

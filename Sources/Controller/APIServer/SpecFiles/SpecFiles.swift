@@ -76,7 +76,7 @@ public actor SpecFiles {
         guard hasChanged || isDue && self.folder.isSettled else { return }
         self.nextReview = self.clock.uptime() + Self.reviewInterval
         do {
-            var beginning = try await SpecBeginning.read(objects)
+            var beginning = try await SpecFileBaseline.read(objects)
             let isNoted = beginning.wasUsed && !beginning.machines.contains(self.machine)
             var isDone = true
             isDone = try await self.settle(EtcdCluster.self, isNoted, objects) && isDone

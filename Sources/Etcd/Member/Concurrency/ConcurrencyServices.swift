@@ -8,12 +8,12 @@ internal import Synchronization
 /// etcd's services for elections and locks. The member keeps them as a client would, with calls to itself that are made as who
 /// called, so nothing of them is in the core.
 struct ConcurrencyServices: Sendable {
-    private let calls: OwnCalls
-    private let leader: Sign
+    private let calls: InProcessClient
+    private let leader: ServingState
     private let tasks = CallTasks()
 
     /// - Parameter leader: Whether the member knows who leads.
-    init(_ calls: OwnCalls, leader: Sign) {
+    init(_ calls: InProcessClient, leader: ServingState) {
         self.calls = calls
         self.leader = leader
     }
@@ -47,7 +47,7 @@ struct ConcurrencyServices: Sendable {
 
     private func add<Request: WireMessage, Response: WireMessage>(
         _ path: String, to table: inout MethodTable,
-        _ method: @escaping @Sendable (OwnCalls) -> (Request, Credentials?) async throws(GRPCStatus) -> Response
+        _ method: @escaping @Sendable (InProcessClient) -> (Request, Credentials?) async throws(GRPCStatus) -> Response
     ) {
         let (calls, leader, tasks) = (self.calls, self.leader, self.tasks)
         table.unary(path) { bytes, call in

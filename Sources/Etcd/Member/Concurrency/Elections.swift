@@ -7,7 +7,7 @@ internal import Synchronization
 ///
 /// Source: etcd's `server/etcdserver/api/v3election` and `client/v3/concurrency/election.go`.
 struct Elections: Sendable {
-    let calls: OwnCalls
+    let calls: InProcessClient
 
     /// Waits until the lease's key is the first. As with etcd, a candidate whose lease ended meanwhile is told of its election
     /// too, and hears that it does not lead when it proclaims something.

@@ -6,12 +6,12 @@ internal import Synchronization
 /// Those who want one thing, in the order in which they came: each has a key `NAME/LEASE` on a lease, and whose key was created
 /// first has it. So do etcd's clients, and both may stand in one queue.
 struct KeyQueue: Sendable {
-    let calls: OwnCalls
+    let calls: InProcessClient
     let who: Credentials?
     /// What all keys begin with.
     let prefix: [UInt8]
 
-    init(_ calls: OwnCalls, as who: Credentials?, name: [UInt8]) {
+    init(_ calls: InProcessClient, as who: Credentials?, name: [UInt8]) {
         self.calls = calls
         self.who = who
         self.prefix = name + [UInt8(ascii: "/")]
@@ -85,7 +85,7 @@ private final class WatchOutcome: Sendable {
     func set(_ status: GRPCStatus) { self.state.withLock { $0 = status } }
 }
 
-extension OwnCalls {
+extension InProcessClient {
     func range(_ request: RangeRequest, as who: Credentials?) async throws(GRPCStatus) -> RangeResponse {
         try await self.ask("/etcdserverpb.KV/Range", request, as: who)
     }

@@ -6,7 +6,7 @@ internal import MemberCore
 ///
 /// Source: etcd's `server/etcdserver/api/v3lock` and `client/v3/concurrency/mutex.go`.
 struct Locks: Sendable {
-    let calls: OwnCalls
+    let calls: InProcessClient
 
     /// Waits until the lease's key is the first. Who goes away meanwhile, or fails, leaves no key behind.
     func lock(_ request: LockRequest, as who: Credentials?) async throws(GRPCStatus) -> LockResponse {

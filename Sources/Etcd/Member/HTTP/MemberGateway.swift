@@ -7,7 +7,7 @@ internal import Synchronization
 
 /// etcd's API in JSON: makes a call of each request under `/v3/`, and answers as etcd's gateway does.
 struct MemberGateway: Sendable {
-    let calls: OwnCalls
+    let calls: InProcessClient
     let style: GatewayStyle
     /// The largest JSON request in a streaming body.
     let maxRequestBytes: Int
@@ -41,7 +41,7 @@ struct MemberGateway: Sendable {
     }
 
     private static func call(
-        _ route: GatewayRoute, _ body: [UInt8], _ calls: OwnCalls, _ who: Credentials?
+        _ route: GatewayRoute, _ body: [UInt8], _ calls: InProcessClient, _ who: Credentials?
     ) async throws(GatewayError) -> [UInt8] {
         let message = try route.message(fromJSON: body)
         let response: [UInt8]
@@ -55,7 +55,7 @@ struct MemberGateway: Sendable {
 
     /// Starts a streaming call before it returns, so that no part of a streaming body is missed.
     private func stream(
-        _ route: GatewayRoute, _ request: HTTP1Request, _ calls: OwnCalls, _ who: Credentials?,
+        _ route: GatewayRoute, _ request: HTTP1Request, _ calls: InProcessClient, _ who: Credentials?,
         _ respond: @escaping @Sendable (HTTP1Response) -> Void
     ) {
         let pipe = ResponsePipe()
@@ -240,9 +240,9 @@ extension HTTP1Request {
     }
 }
 
-extension OwnCalls {
+extension InProcessClient {
     /// With the metadata of a gateway request.
-    fileprivate func forwarding(_ headers: HTTPHeaders) -> OwnCalls {
+    fileprivate func forwarding(_ headers: HTTPHeaders) -> InProcessClient {
         var calls = self
         calls.requiresLeader = headers.first(name: "grpc-metadata-hasleader") == "true"
         calls.timeout = headers.first(name: "grpc-timeout")

@@ -59,7 +59,7 @@ public final class MemberServer: Sendable {
         let place = MemberDirectory(configuration, disk)
         let metered = MeteredDisk(disk: disk, meter: meter, log: place.log, database: place.database)
         let services = MemberServices(mailbox: mailbox, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval))
-        let ownCalls = OwnCalls()
+        let ownCalls = InProcessClient()
         var http = MemberHTTP(mailbox: mailbox, meter: meter, peers: services.peers, access: HTTPAccessRules(configuration))
         if configuration.hasGateway {
             let style = configuration.level < .v36 ? GatewayStyle.first : .second

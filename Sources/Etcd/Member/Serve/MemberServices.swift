@@ -10,9 +10,9 @@ struct MemberServices: Sendable {
     let mailbox: Mailbox<MemberMessage>
     let peers: PeerMeter
     /// Whether the member knows who leads.
-    let leader = Sign()
+    let leader = ServingState()
     /// Whether requests need a user. Who asks is looked for only then.
-    let users = Sign()
+    let users = ServingState()
     private let streams = StreamNumbers()
 
     init(mailbox: Mailbox<MemberMessage>, peers: PeerMeter) {

@@ -13,8 +13,8 @@ struct MemberThread: ~Copyable {
     var core: MemberCore
     let mailbox: Mailbox<MemberMessage>
     let transport: PeerTransport
-    private let leader: Sign
-    private let users: Sign
+    private let leader: ServingState
+    private let users: ServingState
     private var leaderless = LeaderlessStreams()
     let server: HTTPServer
     private let clock: any WallClock

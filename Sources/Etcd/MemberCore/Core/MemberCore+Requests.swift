@@ -27,7 +27,7 @@ extension MemberCore {
             self.withWatches { watches, store in messages = watches.receive(request, on: stream, &store) }
             self.effects.watches += messages
         case .watchClosed(let stream):
-            if !self.tardy.isEmpty { self.tardy.remove(stream) }
+            if !self.pendingAuth.isEmpty { self.pendingAuth.remove(stream) }
             self.withWatches { $0.close(stream, &$1) }
         case .watchPaused(let stream): self.withWatches { $0.pause(stream, &$1) }
         case .watchResumed(let stream): self.withWatches { $0.resume(stream, &$1) }

@@ -98,7 +98,7 @@ package struct MemberCore: ~Copyable {
     var tokens = SimpleTokens()
     /// Who waits to be logged in. Looked up only.
     var logins: [Caller: PasswordCheck] = [:]
-    var tardy = TardyEvents()
+    var pendingAuth = PendingAuthRequests()
     var effects = Effects()
     /// Leases whose end has been proposed and not applied yet, and from when on it is to be proposed again. Looked up only.
     var revoking: [Int64: Duration] = [:]
@@ -205,7 +205,7 @@ package struct MemberCore: ~Copyable {
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
         self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady
-            || !self.tardy.isEmpty && self.tardy.isDue(applied: self.store.appliedIndex)
+            || !self.pendingAuth.isEmpty && self.pendingAuth.isDue(applied: self.store.appliedIndex)
     }
 
     // MARK: Time

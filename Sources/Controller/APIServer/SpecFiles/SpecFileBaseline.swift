@@ -7,7 +7,7 @@ internal import YAML
 
 /// How the records of spec files began, under `/quorate.dev/said`. Earlier versions followed files and kept no record. What
 /// such a version may have carried out must not be done again: the first time, each machine's files are only noted.
-struct SpecBeginning: StoredObject {
+struct SpecFileBaseline: StoredObject {
     static let keyPrefix = "\(ObjectKey.root)said"
 
     let storeKey = Self.keyPrefix
@@ -21,9 +21,9 @@ struct SpecBeginning: StoredObject {
         self.machines = self.machines.suffix(SpecRecord.machineLimit * 4 - 1) + [machine]
     }
 
-    static func read(_ objects: ObjectStore) async throws -> SpecBeginning {
-        if let known = try await objects.get(SpecBeginning.self, key: Self.keyPrefix) { return known }
-        return try await objects.create(SpecBeginning(wasUsed: self.wasUsed(objects)))
+    static func read(_ objects: ObjectStore) async throws -> SpecFileBaseline {
+        if let known = try await objects.get(SpecFileBaseline.self, key: Self.keyPrefix) { return known }
+        return try await objects.create(SpecFileBaseline(wasUsed: self.wasUsed(objects)))
     }
 
     /// Whether there is anything that only a controller leaves, from before this one's term began.
@@ -42,7 +42,7 @@ struct SpecBeginning: StoredObject {
     }
 }
 
-extension SpecBeginning {
+extension SpecFileBaseline {
     init(stored value: [UInt8], modRevision: Int64) throws {
         let node = try Node.read(json: value)
         guard let wasUsed = node["wasUsed"]?.bool else { throw SpecRecordError(field: "wasUsed") }

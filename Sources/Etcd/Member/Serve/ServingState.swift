@@ -1,7 +1,7 @@
 internal import Synchronization
 
-/// What event loops must know of a member's state at every call: said by its thread.
-final class Sign: Sendable {
+/// The member's state that event loops need for every call. The member's thread updates it.
+final class ServingState: Sendable {
     private let flag = Atomic(false)
 
     var isUp: Bool { self.flag.load(ordering: .relaxed) }

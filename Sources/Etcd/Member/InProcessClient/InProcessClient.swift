@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// Calls a member makes to itself as a client would: for the JSON gateway, elections and locks. They take the way of all calls,
 /// but for the network. `who` is the one whose call it serves.
-struct OwnCalls: Sendable {
+struct InProcessClient: Sendable {
     private let place = WeakServer()
     /// Whether the client would rather get an error than wait while there is no leader.
     var requiresLeader = false
@@ -12,7 +12,7 @@ struct OwnCalls: Sendable {
     var timeout: String?
 
     /// With the metadata of a client's gRPC call. Its deadline needs no forwarding: the client cancels the call.
-    func forwarding(_ metadata: Metadata) -> OwnCalls {
+    func forwarding(_ metadata: Metadata) -> InProcessClient {
         var calls = self
         calls.requiresLeader = metadata.requiresLeader
         return calls

@@ -2,7 +2,7 @@ internal import ControllerRuntime
 internal import Operator
 
 /// Why the controller is not ready.
-struct Obstacle: Hashable {
+struct NotReadyReason: Hashable {
     /// For strangers: it quotes nothing.
     var summary: String
     var detail: String
@@ -20,24 +20,24 @@ struct Obstacle: Hashable {
     ///   - isAlone: Whether no other controller can lead. Where one can, those that wait for their turn are ready.
     static func all(
         holdsLease: Bool?, storeProblem: StoreProblem?, isAlone: Bool, standing: ClusterController.Standing
-    ) -> [Obstacle] {
+    ) -> [NotReadyReason] {
         // Its store is closed until then, and it cannot lead.
-        if holdsLease == false { return [Obstacle("the operator does not hold the lease yet")] }
-        var obstacles: [Obstacle] = []
+        if holdsLease == false { return [NotReadyReason("the operator does not hold the lease yet")] }
+        var obstacles: [NotReadyReason] = []
         if let storeProblem {
             obstacles.append(
-                Obstacle(
+                NotReadyReason(
                     "the controller's store takes no changes: \(storeProblem.reason)",
                     detail: "the controller's store: \(storeProblem)"))
         }
         switch standing {
         case .leads: break
-        case .waits: if isAlone { obstacles.append(Obstacle("the controller does not lead yet")) }
-        case .reads: obstacles.append(Obstacle("the controller has not read all clusters yet"))
+        case .waits: if isAlone { obstacles.append(NotReadyReason("the controller does not lead yet")) }
+        case .reads: obstacles.append(NotReadyReason("the controller has not read all clusters yet"))
         case .lags(let lag):
             guard lag > Self.longestLag else { break }
             obstacles.append(
-                Obstacle("the controller has not heard of changes to clusters for \(lag.components.seconds) seconds"))
+                NotReadyReason("the controller has not heard of changes to clusters for \(lag.components.seconds) seconds"))
         }
         return obstacles
     }

@@ -6,12 +6,12 @@ internal import Testing
 @testable internal import Commands
 
 @Suite("Why a controller is not ready")
-struct ObstacleTests {
+struct NotReadyReasonTests {
     private func summaries(
         holdsLease: Bool? = nil, problem: StoreProblem? = nil, isAlone: Bool = true,
         _ standing: ClusterController.Standing = .leads
     ) -> [String] {
-        Obstacle.all(holdsLease: holdsLease, storeProblem: problem, isAlone: isAlone, standing: standing).map(\.summary)
+        NotReadyReason.all(holdsLease: holdsLease, storeProblem: problem, isAlone: isAlone, standing: standing).map(\.summary)
     }
 
     @Test("It is ready while it leads, and where another one may lead")
@@ -35,7 +35,7 @@ struct ObstacleTests {
     @Test("Strangers hear that the store takes no changes, and only others what it said")
     func store() {
         let problem = StoreProblem(reason: "NoSpace", message: "hunter2 is full", since: Timestamp(seconds: 1))
-        let all = Obstacle.all(holdsLease: nil, storeProblem: problem, isAlone: false, standing: .waits)
+        let all = NotReadyReason.all(holdsLease: nil, storeProblem: problem, isAlone: false, standing: .waits)
         #expect(all.map(\.summary) == ["the controller's store takes no changes: NoSpace"])
         #expect(all.map(\.detail) == ["the controller's store: hunter2 is full"])
     }

@@ -17,11 +17,11 @@ final class TaskStream: StreamHandler {
     }
 
     private let call: StreamCall
-    private let calls: OwnCalls
+    private let calls: InProcessClient
     private let body: Body
     private let state = Mutex(State())
 
-    init(_ call: StreamCall, _ calls: OwnCalls, _ body: @escaping Body) {
+    init(_ call: StreamCall, _ calls: InProcessClient, _ body: @escaping Body) {
         self.call = call
         self.calls = calls
         self.body = body

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Member
 
-extension OwnCalls {
+extension InProcessClient {
     fileprivate init(_ bench: MemberBench) {
         self.init()
         self.connect(to: bench.member.server)
@@ -54,13 +54,13 @@ private final class Messages<Message: WireMessage>: Sendable {
 }
 
 @Suite("Calls of a member to itself, and who makes them", .serialized)
-struct OwnCallsTests {
+struct InProcessClientTests {
     private static let everything = WatchRequest.create(WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: 1))
 
     @Test("Keys, a watch, a lease and a snapshot", .timeLimit(.minutes(5)))
     func services() async throws {
         let bench = try await MemberBench.start()
-        let calls = OwnCalls(bench)
+        let calls = InProcessClient(bench)
         let events = Messages<WatchResponse>()
         let watch = try calls.stream("/etcdserverpb.Watch/Watch", as: nil, onMessage: events.take)
         watch.send(Self.everything.encoded())
@@ -93,20 +93,20 @@ struct OwnCallsTests {
     @Test("The member's end ends its calls", .timeLimit(.minutes(5)))
     func end() async throws {
         let bench = try await MemberBench.start()
-        let calls = OwnCalls(bench)
+        let calls = InProcessClient(bench)
         let watch = try calls.stream("/etcdserverpb.Watch/Watch", as: nil) { _ in true }
         watch.send(Self.everything.encoded())
         try await calls.put("a")
         try await bench.member.stop()
         #expect(await watch.status() == GRPCStatus(.stopped))
         await #expect(throws: GRPCStatus(.stopped)) { try await calls.put("a") }
-        await #expect(throws: GRPCStatus(.stopped)) { try await OwnCalls().put("a") }
+        await #expect(throws: GRPCStatus(.stopped)) { try await InProcessClient().put("a") }
     }
 
     @Test("While users are on, a call does what its user may", .timeLimit(.minutes(5)))
     func users() async throws {
         let bench = try await MemberBench.start { $0.passwordCost = 4 }
-        let calls = OwnCalls(bench)
+        let calls = InProcessClient(bench)
         try await calls.put("before")
         try await calls.enableUsers()
         await #expect(throws: GRPCStatus(.userEmpty)) { try await calls.put("a") }
@@ -136,7 +136,7 @@ struct OwnCallsTests {
     @Test("Passwords are changed, and many users log in at once", .timeLimit(.minutes(5)))
     func passwords() async throws {
         let bench = try await MemberBench.start { $0.passwordCost = 4 }
-        let calls = OwnCalls(bench)
+        let calls = InProcessClient(bench)
         try await calls.enableUsers()
         let root = try await calls.logIn("root", "secret")
         let change = AuthUserChangePasswordRequest(name: "root", password: "next")

@@ -4,7 +4,7 @@ internal import MemberCore
 
 /// `KV.RangeStream` of etcd 3.7: a range at one revision, in chunks. Only the last chunk has the header, `more` and `count`.
 struct RangeStreams: Sendable {
-    let calls: OwnCalls
+    let calls: InProcessClient
     /// The size that chunks grow or shrink towards.
     let chunkBytes: Int
 

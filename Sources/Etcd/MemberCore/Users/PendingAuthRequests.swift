@@ -1,8 +1,8 @@
 internal import EtcdWire
 internal import Store
 
-/// What came with a token that another member gave, and that this one may come to know as soon as it has applied as much.
-struct TardyEvents {
+/// Requests with a token from another member, held until this member has applied the entry that issued it.
+struct PendingAuthRequests {
     struct Waiting {
         var event: MemberCore.Event
         /// After which the token is not good.
@@ -40,7 +40,7 @@ extension MemberCore {
     /// Puts off what must wait for its token.
     mutating func postpone(_ event: Event, until deadline: Duration) -> Bool {
         guard self.store.isAuthEnabled, deadline > self.uptime, let index = self.entryBefore(event) else { return false }
-        self.tardy.add(TardyEvents.Waiting(event: event, deadline: deadline, index: index))
+        self.pendingAuth.add(PendingAuthRequests.Waiting(event: event, deadline: deadline, index: index))
         return true
     }
 
@@ -50,7 +50,7 @@ extension MemberCore {
         switch event {
         case .call(_, _, let caller), .keepAlive(_, _, let caller): who = caller
         case .watch(let stream, _):
-            if let index = self.tardy.index(of: stream) { return index }
+            if let index = self.pendingAuth.index(of: stream) { return index }
             who = self.watches.credentials(of: stream)
         default: return nil
         }
@@ -65,8 +65,8 @@ extension MemberCore {
 
     /// Looks again at what waited for a token.
     mutating func resumeTardy() {
-        guard !self.tardy.isEmpty else { return }
-        for waiting in self.tardy.removeAll() where !self.postpone(waiting.event, until: waiting.deadline) {
+        guard !self.pendingAuth.isEmpty else { return }
+        for waiting in self.pendingAuth.removeAll() where !self.postpone(waiting.event, until: waiting.deadline) {
             self.carryOut(waiting.event)
         }
     }
