@@ -90,7 +90,7 @@ def minutes(row):
 
 
 def table(rows):
-    """The rows as docs/troubles.md has them."""
+    """The results as rows of a Markdown table."""
     def cell(engine, name):
         row = rows.get((engine, name))
         if engine not in ALL[name].engines:

@@ -4,7 +4,7 @@ struct Manifest {
 
     /// Reads the calls `Module("Name", "Import Import", …)`.
     init(_ text: String) {
-        for call in text.split(separator: "Module(").dropFirst() {
+        for call in text.split(separator: "Module(", omittingEmptySubsequences: false).dropFirst() {
             let parts = call.prefix { $0 != ")" }.split(separator: "\"", omittingEmptySubsequences: false)
             let names = stride(from: 1, to: parts.count, by: 2).flatMap { parts[$0].split(separator: " ").map(String.init) }
             if let name = names.first { self.dependencies[name] = Set(names.dropFirst()) }

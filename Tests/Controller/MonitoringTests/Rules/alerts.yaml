@@ -1,6 +1,6 @@
 # What `promtool test rules` feeds the alerts with, and which come of it. Each cluster is named after its alert and has one
 # trouble: nothing else may fire.
-rule_files: [../../../manifests/alerts.yaml]
+rule_files: [../../../../manifests/alerts.yaml]
 evaluation_interval: 1m
 tests:
 # A controller acts.
