@@ -32,6 +32,27 @@ import Testing
         #expect(try Verify.run(made.path, disk: made.disk).isSound, "seed \(seed)")
     }
 
+    /// etcd 3.5.30 gave this hash after `put a`, `put b`, a compaction, and a transaction that deletes all keys and puts `b`.
+    @Test(arguments: [1000, 1])
+    func keyThatIsDeletedAndPutAgain(limit: Int) throws {
+        let disk = SimulatedDisk(seed: 1)
+        let database = try BoltDatabase.open("db", disk: disk)
+        let transaction = try database.begin()
+        for name in ["key", "meta"] { try transaction.createBucketIfMissing(Array(name.utf8)) }
+        func put(_ key: UInt8, _ value: UInt8, at revision: Int64) -> KeyValue {
+            KeyValue(key: [key], createRevision: revision, modRevision: revision, version: 1, value: [value])
+        }
+        let rows = [
+            (Self.key(2), put(0x61, 0x31, at: 2)), (Self.key(3), put(0x62, 0x31, at: 3)),
+            (Self.key(4, 0, tombstone: true), KeyValue(key: [0x61])), (Self.key(4, 1, tombstone: true), KeyValue(key: [0x62])),
+            (Self.key(4, 2), put(0x62, 0x32, at: 4)),
+        ]
+        for (key, row) in rows { try transaction.put(key, row.encoded(), in: Array("key".utf8)) }
+        try transaction.commit()
+        try database.close()
+        #expect(try KeyHash.totals("db", at: 4, compactedTo: 3, disk: disk, keyLimit: limit).hash == 1_931_734_449)
+    }
+
     private static func key(_ main: Int64, _ sub: Int64 = 0, tombstone: Bool = false) -> [UInt8] {
         NewClusterWriter.key(main, sub: sub) + (tombstone ? [UInt8(ascii: "t")] : [])
     }

@@ -74,7 +74,9 @@ extension Model {
 
     /// The rows that count at a revision, as `HashKV` describes them.
     func hash(at revision: Int64) -> UInt32 {
-        let kept = Set(self.states[Int(revision)].values.map(\.modRevision))
+        // etcd does not keep a key that this revision deleted and put again.
+        let deleted = Set(self.rows.filter { $0.revision == revision && $0.isDeletion }.map(\.kv.key))
+        let kept = Set(self.states[Int(revision)].keys).subtracting(deleted)
         var bytes = Array("key".utf8)
         for row in self.rows where row.revision <= revision {
             if row.revision == self.compactRevision, row.isDeletion { continue }

@@ -36,6 +36,8 @@ struct KeyTable {
     private(set) var count = 0
     private var tables = [[Slot]](repeating: [], count: KeyTable.shards)
     private var counts = [Int](repeating: 0, count: KeyTable.shards)
+    /// The live keys that one transaction deleted and put again, in the newest revision that has any.
+    private var recreated: (revision: Int64, keys: Set<UInt64>) = (0, [])
 
     /// - Parameters:
     ///   - limit: Keys after which the table keeps to half of what it kept to.
@@ -67,6 +69,11 @@ struct KeyTable {
         if self.tables[shard][index].hash == mark {
             let previous = self.tables[shard][index].latest
             self.tables[shard][index].latest = latest
+            if previous.isTombstone, previous.revision == latest.revision {
+                if self.recreated.revision != latest.revision { self.recreated = (latest.revision, []) }
+                self.recreated.keys.insert(hash)
+            }
+            if latest.isTombstone { self.recreated.keys.remove(hash) }
             return previous
         }
         self.tables[shard][index] = Slot(hash: mark, latest: latest)
@@ -81,6 +88,11 @@ struct KeyTable {
         self.tables.reduce(0) { sum, table in
             sum + Int64(table.count { $0.hash != 0 && !$0.latest.isTombstone })
         }
+    }
+
+    /// The live keys that a revision deleted and put again. etcd's HashKV at that revision does not see them as live.
+    func recreated(at revision: Int64) -> Int64 {
+        self.recreated.revision == revision ? Int64(self.recreated.keys.count(where: self.covers)) : 0
     }
 
     private static func shard(_ hash: UInt64) -> Int { Int(hash >> 56 & 63) }

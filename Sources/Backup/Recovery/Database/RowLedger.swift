@@ -155,7 +155,7 @@ struct RowLedger {
             let live = self.table.live
             guard !self.isIncomplete else { return Totals(hash: nil, live: live - bump) }
             var old = self.old
-            if self.hasSuperseded, live > 0 {
+            if self.hasSuperseded, live > self.table.recreated(at: self.highest) {
                 old = Self.seed
                 try self.forEachOld(database, progress) { entry, row in
                     guard self.table.latest(KeyTable.hash(row.key))?.revision == row.revision.main else { return }
@@ -172,10 +172,11 @@ struct RowLedger {
         _ database: BoltFile, _ findings: inout FindingLog, _ progress: (Int64) -> Void
     ) throws(BoltError) -> Totals {
         var counts = [UInt64](repeating: 0, count: Int(self.oldRows / 64) + 1)
-        var live: Int64 = 0
+        var (live, recreated): (Int64, Int64) = (0, 0)
         for part in 0..<(1 as UInt64) << UInt64(self.table.partBits) {
             let table = part == 0 ? self.table : try self.round(part, database, &findings)
             live += table.live
+            recreated += table.recreated(at: self.highest)
             var index = 0
             try self.forEachOld(database, progress) { _, row in
                 let hash = KeyTable.hash(row.key)
@@ -188,7 +189,7 @@ struct RowLedger {
         let bump: Int64 = self.hasBump ? 1 : 0
         guard !self.isIncomplete else { return Totals(hash: nil, live: live - bump) }
         var old = self.old
-        if live > 0 {
+        if live > recreated {
             old = Self.seed
             var index = 0
             try self.forEachOld(database, progress) { entry, _ in
