@@ -1,5 +1,5 @@
 #if !canImport(Crypto)
-    /// SHA-256 for builds that leave swift-crypto out, as the tests of the pure modules do: a tenth of its speed, and nothing to
+    /// SHA-256 for builds that leave swift-crypto out, as `scripts/test core` does: a tenth of its speed, and nothing to
     /// compile. What users run never has it.
     struct PortableSHA256: Sendable {
         private var state: [UInt32] = [

@@ -12,15 +12,15 @@ public func decide(_ input: DecisionInput) -> Decision {
     builder.completeSnapshots()
     builder.reportStoreOwnership()
     builder.followRestartRequest()
-    if let turn = builder.firstResult(of: availabilityRules) { return builder.decision(turn) }
-    var turn = builder.firstResult(of: changeRules)
+    if let result = builder.firstResult(of: availabilityRules) { return builder.decision(result) }
+    var result = builder.firstResult(of: changeRules)
     // A rule that only waits, as for a learner that hangs, does not hold up backups and maintenance.
-    for rule in maintenanceRules where turn?.action == nil {
+    for rule in maintenanceRules where result?.action == nil {
         guard let next = rule(&builder) else { continue }
-        if next.action != nil || next.requeueAfter < turn?.requeueAfter ?? .seconds(Int.max) { turn = next }
+        if next.action != nil || next.requeueAfter < result?.requeueAfter ?? .seconds(Int.max) { result = next }
     }
-    if turn == nil { builder.forgetSettledFailures() }
-    return builder.decision(turn ?? .idle)
+    if result == nil { builder.forgetSettledFailures() }
+    return builder.decision(result ?? .idle)
 }
 
 private typealias Rule = @Sendable (inout DecisionBuilder) -> RuleResult?
@@ -28,7 +28,7 @@ private typealias Rule = @Sendable (inout DecisionBuilder) -> RuleResult?
 extension DecisionBuilder {
     fileprivate mutating func firstResult(of rules: [Rule]) -> RuleResult? {
         for rule in rules {
-            if let turn = rule(&self) { return turn }
+            if let result = rule(&self) { return result }
         }
         return nil
     }

@@ -8,8 +8,8 @@ internal import YAML
 /// A cluster's CAs and former root passwords, in a Secret of its own namespace. With it, a backup of that namespace is whole,
 /// and a reinstalled operator goes on with the CA that members and clients trust.
 ///
-/// It has no owner, like the members' claims, and is deleted with their data. Its keys are not encrypted with the operator's key
-/// file, since it must outlive that.
+/// It has no owner, like the members' claims, and is deleted with their data. Its keys are not encrypted with the operator's
+/// key file, since it must outlive that.
 package struct KeysSecret: KeysBackup {
     private static let field = "record.json"
     private static let clusterLabel = "quorate.dev/cluster"

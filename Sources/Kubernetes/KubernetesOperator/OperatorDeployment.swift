@@ -140,8 +140,8 @@ package final class OperatorDeployment: Sendable {
         _ lead: @escaping @Sendable (Leadership, _ term: Int64) async -> Void
     ) async {
         let log = self.log
-        let identity =
-            "\(ProcessEnvironment.variable("POD_NAME") ?? ProcessEnvironment.hostName)-\(getpid())-\(UInt32.random(in: 0...UInt32.max))"
+        let name = ProcessEnvironment.variable("POD_NAME") ?? ProcessEnvironment.hostName
+        let identity = "\(name)-\(getpid())-\(UInt32.random(in: 0...UInt32.max))"
         let lease = KubernetesLease(
             self.client, namespace: self.namespace, name: Self.lease, identity: identity, clock: self.clock
         ) { log.info("\($0)") }

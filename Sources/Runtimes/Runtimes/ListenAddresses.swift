@@ -1,6 +1,6 @@
 /// The fixed listen addresses of the one member in a pod.
 public struct ListenAddresses: Sendable, Hashable {
-    /// An address, without brackets: etcd does not listen on names. What the member advertises is ``RuntimeConfiguration/host``.
+    /// An address, without brackets: etcd does not listen on names. The member advertises ``RuntimeConfiguration/host``.
     public var address: String
     public var client = 2379
     public var peer = 2380

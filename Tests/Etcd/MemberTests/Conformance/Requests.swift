@@ -13,7 +13,7 @@ struct Requests {
     private var compactions: Set<Int64> = []
     /// False for an etcd that still carries out nested puts under the NOSPACE alarm.
     var nestsWithoutSpace = true
-    /// Whether etcd returns leases for `keys_only`. From 3.7 on it does only where it sorts by value; members of ours always do.
+    /// Whether etcd returns leases for `keys_only`. From 3.7 on it does only where it sorts by value; we always do.
     var keysOnlyHasLeases = true
     /// Follow what was drawn before, in this order.
     private var next: [ClientRequest] = []

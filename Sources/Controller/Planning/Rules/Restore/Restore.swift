@@ -175,8 +175,9 @@ extension DecisionBuilder {
         if !unreachable.isEmpty {
             self.event(
                 "MachinesMissing",
-                "\(unreachable.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. What "
-                    + "clients still write there is lost; they are stopped when their \(self.whereabouts) are back.", .warning)
+                "\(unreachable.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. "
+                    + "What clients still write there is lost; they are stopped when their \(self.whereabouts) are back.",
+                .warning)
         }
         self.begin(
             .restore(restoration), step: .stop, intent: "Restore revision \(restoration.revision) from \(choice.origin).")

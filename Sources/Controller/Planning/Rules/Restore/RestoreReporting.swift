@@ -35,8 +35,8 @@ extension DecisionBuilder {
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
             report.summary +=
-                " \(unreachable.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. If they "
-                + "run, clients may still write there, and that would be lost: fix the network first if you can."
+                " \(unreachable.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. "
+                + "If they run, clients may still write there, and that would be lost: fix the network first if you can."
         }
         restore.status.report = report
         restore.status.basis = self.basis
