@@ -286,7 +286,8 @@ let usedLibraries = libraries.filter { !isCore || ["DequeModule", "Logging"].con
 var modules = [("Sources", sources), ("Tests", tests)].flatMap { root, layers in
     layers.flatMap { layer, modules in modules.map { (module: $0, directory: "\(root)/\(layer)") } }
 }
-// Leave out each module that imports something which was left out.
+// Leave out the tests that are slow or run the executable, and each module that imports something which was left out.
+if isCore { modules.removeAll { names("RealClusterTests RuntimesTests SimulationTests").contains($0.module.name) } }
 while isCore {
     let present = Set(modules.map(\.module.name) + cTargets.map(\.name) + usedLibraries.map(\.products))
     guard let index = modules.firstIndex(where: { !present.isSuperset(of: $0.module.imports) }) else { break }
