@@ -1,4 +1,3 @@
-internal import Platform
 internal import YAML
 
 extension SnapshotDirectory {

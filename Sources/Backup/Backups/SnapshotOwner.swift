@@ -1,5 +1,3 @@
-internal import Platform
-
 /// Identifies the cluster that owns a snapshot, in a store that several clusters may share.
 public struct SnapshotOwner: Sendable, Hashable {
     /// What a cluster that is new to a store does about other clusters of its name that have backups there.

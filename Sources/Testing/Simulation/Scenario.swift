@@ -1,8 +1,6 @@
 internal import ControllerRuntime
 public import Domain
-internal import Platform
 public import Resources
-internal import Runtimes
 
 /// A story: a cluster as it is made, what then happens to it, one thing after another, and when each is over.
 public struct Scenario: Sendable, CustomStringConvertible {

@@ -1,8 +1,6 @@
 public import ClusterState
 public import Operator
-internal import Platform
 public import Resources
-internal import Runtimes
 internal import WALArchive
 
 /// The production executor on simulated processes, connections, disks and time. It injects the planned faults, and checks the

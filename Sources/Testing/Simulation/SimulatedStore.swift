@@ -1,6 +1,5 @@
 public import EtcdAPI
 public import EtcdWire
-internal import Platform
 internal import Store
 
 /// The controller's store in the simulation: the real state machine, with each write an effect that may meet a fault.

@@ -1,5 +1,3 @@
-internal import Platform
-internal import Resources
 internal import Store
 internal import Synchronization
 

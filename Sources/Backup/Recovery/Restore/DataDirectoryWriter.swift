@@ -1,4 +1,3 @@
-internal import Bolt
 internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog

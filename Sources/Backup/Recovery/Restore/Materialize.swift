@@ -1,4 +1,3 @@
-internal import EtcdWire
 internal import Platform
 
 /// Makes the database that a plan comes to, and nothing around it: for looking at it.

@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import Platform
 internal import WALArchive
 
 /// A store over a database file, that applies log entries to it as a member does.

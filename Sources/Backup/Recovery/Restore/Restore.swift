@@ -1,4 +1,3 @@
-internal import Backups
 internal import Domain
 public import Platform
 

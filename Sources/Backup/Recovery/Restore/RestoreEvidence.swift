@@ -2,7 +2,6 @@ internal import Backups
 internal import EtcdWire
 internal import Platform
 internal import WALArchive
-internal import WriteAheadLog
 
 /// The facts about the sources of a restore that are needed to choose among them.
 struct RestoreEvidence {

@@ -1,6 +1,5 @@
 public import Backups
 public import Domain
-internal import Platform
 
 /// What to restore, from which sources, and into which cluster.
 public struct RestoreRequest: Sendable, Hashable {

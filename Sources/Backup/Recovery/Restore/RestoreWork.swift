@@ -1,5 +1,4 @@
 internal import Backups
-internal import Bolt
 internal import EtcdWire
 internal import Platform
 internal import YAML

@@ -1,7 +1,6 @@
 internal import Bolt
 internal import EtcdWire
 public import Platform
-internal import WriteAheadLog
 
 /// Which releases of etcd start on a member's data.
 ///

@@ -1,5 +1,4 @@
 public import Backups
-internal import Bolt
 public import Platform
 
 /// Proves a snapshot by what would be done with it. Every call blocks.

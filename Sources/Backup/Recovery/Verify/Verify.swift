@@ -1,6 +1,5 @@
 public import Platform
 internal import EtcdWire
-internal import WriteAheadLog
 
 /// The result of ``Verify``.
 public struct Verdict: Sendable, Hashable {

@@ -1,4 +1,3 @@
-internal import Backups
 public import Platform
 
 /// The snapshots that retention keeps, as far as archives of logs depend on them.

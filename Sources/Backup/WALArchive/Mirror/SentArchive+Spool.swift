@@ -1,4 +1,3 @@
-internal import Backups
 internal import Platform
 
 /// A spool's archive beside the same one in a bucket.

@@ -1,4 +1,3 @@
-internal import Backups
 internal import Platform
 internal import WriteAheadLog
 

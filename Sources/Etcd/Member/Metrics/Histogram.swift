@@ -1,5 +1,4 @@
 internal import Platform
-internal import MemberCore
 
 /// How often a duration lay at or below each of some bounds.
 struct Histogram: Sendable, Hashable {

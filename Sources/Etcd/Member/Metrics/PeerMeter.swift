@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import MemberCore
 internal import NIOCore
 internal import NIOHTTP1
 internal import Platform

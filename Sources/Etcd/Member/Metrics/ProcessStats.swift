@@ -1,7 +1,6 @@
 internal import HTTPServer
 internal import Glibc
 internal import Platform
-internal import MemberCore
 
 /// CPU, memory and file descriptors of this process; nil if the system does not report them.
 struct ProcessStats: Sendable, Hashable {

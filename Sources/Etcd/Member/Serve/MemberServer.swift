@@ -3,7 +3,6 @@ internal import Gateway
 internal import NIOCore
 internal import NIOPosix
 public import Platform
-internal import Synchronization
 public import MemberCore
 
 /// A member of a cluster, serving etcd's API. One per data directory.

@@ -1,6 +1,5 @@
 internal import NIOCore
 internal import NIOHTTP1
-internal import MemberCore
 
 /// Connections to peers for single requests, a few to each. A follower hands every renewal of a lease on to its leader, and
 /// thousands may come at once: each takes its turn on the next connection that is free. For requests that may come twice. All

@@ -1,7 +1,6 @@
 internal import EtcdWire
 internal import NIOCore
 internal import NIOHTTP1
-internal import Platform
 internal import MemberCore
 
 /// Answers what comes on a peer URL, a request at a time.

@@ -1,8 +1,6 @@
 internal import Certificates
-internal import EtcdWire
 internal import NIOCore
 internal import NIOHTTP1
-internal import MemberCore
 
 /// One request to a peer's URL and its whole answer, on a connection of its own, or on one that was kept.
 struct PeerClient: Sendable {

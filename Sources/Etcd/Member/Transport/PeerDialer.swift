@@ -1,8 +1,8 @@
 internal import Certificates
 internal import HTTPServer
+internal import MemberCore
 internal import NIOCore
 internal import NIOPosix
-internal import MemberCore
 
 /// Opens connections to other members, with TLS where their URL says so: whether this one listens with it does not matter.
 struct PeerDialer: Sendable {

@@ -1,4 +1,3 @@
-internal import EtcdWire
 internal import Store
 internal import Synchronization
 internal import MemberCore

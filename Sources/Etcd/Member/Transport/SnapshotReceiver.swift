@@ -1,4 +1,3 @@
-internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
 internal import MemberCore

@@ -1,5 +1,3 @@
-internal import Platform
-
 /// What Go takes for a bool.
 func boolean(_ text: String) -> Bool? {
     switch text {

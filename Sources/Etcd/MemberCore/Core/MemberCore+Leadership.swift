@@ -1,6 +1,5 @@
 internal import EtcdWire
 internal import Raft
-internal import Store
 
 /// Changes of the leader: what waits for the next one, and how soon there is one.
 extension MemberCore {

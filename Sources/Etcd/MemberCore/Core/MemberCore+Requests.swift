@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import Platform
 internal import Raft
 package import Store
 

@@ -3,7 +3,6 @@ package import EtcdWire
 package import Platform
 package import Raft
 package import Store
-internal import WriteAheadLog
 
 /// One member of a cluster, without its network, clock and threads: consensus, log, store and watches as a synchronous
 /// machine. What happened goes in by ``turn(_:uptime:now:send:)``, what is to be done comes out; files go through `Disk`. So

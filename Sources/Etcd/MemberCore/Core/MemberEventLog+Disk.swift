@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import Platform
 
 /// The disk, the machine, the database's size, and databases on their way.
 extension MemberEventLog {

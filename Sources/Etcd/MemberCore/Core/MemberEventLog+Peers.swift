@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import Platform
 
 /// Whether a peer answers.
 struct PeerReach: Sendable {

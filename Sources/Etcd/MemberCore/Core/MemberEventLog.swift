@@ -1,7 +1,6 @@
 package import EtcdWire
 package import Raft
 package import Store
-internal import Platform
 
 /// Decides what a member logs: once when a problem starts, then rarely and with a count, and once when it ends.
 ///

@@ -1,6 +1,5 @@
 internal import Bolt
 internal import EtcdWire
-internal import Platform
 internal import Raft
 internal import Store
 internal import WriteAheadLog

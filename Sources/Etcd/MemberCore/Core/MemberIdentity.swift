@@ -1,6 +1,4 @@
 internal import Digests
-internal import EtcdWire
-internal import Store
 
 /// Who a member is.
 package struct MemberIdentity: Sendable, Hashable {

@@ -1,5 +1,4 @@
 internal import Bolt
-internal import EtcdWire
 package import Platform
 internal import Raft
 internal import Store

@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import Raft
 
 /// Proposals that nobody could take while there was no leader, or it was handing over. Each is made again once there is one.
 ///

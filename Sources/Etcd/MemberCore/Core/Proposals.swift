@@ -1,5 +1,3 @@
-internal import EtcdWire
-
 /// What clients wait for that stands, or is to stand, in the log. Each has an id that the entry carries.
 struct Proposals {
     /// What kind of answer the client wants.

@@ -1,5 +1,3 @@
-internal import Platform
-
 /// Holds back what happens again and again: the first time is told at once, what follows once a minute with its number, and
 /// that it is over after a minute without.
 struct Recurrence: Sendable {

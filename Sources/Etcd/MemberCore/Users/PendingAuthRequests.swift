@@ -1,4 +1,3 @@
-internal import EtcdWire
 internal import Store
 
 /// Requests with a token from another member, held until this member has applied the entry that issued it.

@@ -1,7 +1,5 @@
 internal import EtcdWire
 internal import MemberCore
-internal import Platform
-internal import Store
 
 /// Clients that write one key after the other, each once, and read them all, whatever becomes of their cluster. A write that
 /// was acknowledged is there in every read that began later; and after a restore to a revision, exactly those up to it are.

@@ -1,6 +1,5 @@
 internal import Domain
 internal import MemberCore
-internal import Platform
 internal import Resources
 internal import Runtimes
 

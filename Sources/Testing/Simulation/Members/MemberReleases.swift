@@ -1,6 +1,5 @@
 internal import EtcdWire
 internal import MemberCore
-internal import Platform
 internal import Store
 
 /// Takes members to etcd 3.6 and back to 3.5, one after the other, whatever else happens to them. A member that cannot start on

@@ -1,6 +1,3 @@
-internal import EtcdWire
-internal import Linearizability
-internal import MemberCore
 internal import Platform
 
 /// A cluster of whole members from a seed: consensus, log, database, store and watches as they ship, on simulated disks and a
