@@ -38,26 +38,10 @@ struct TarArchive: Sendable {
 
     /// The whole file.
     func gzipped() -> [UInt8] {
-        var tar = self.bytes + [UInt8](repeating: 0, count: 1024)
-        // zlib remembers the stream's address.
-        let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
-        unsafe stream.initialize(to: z_stream())
-        defer { unsafe stream.deallocate() }
-        // 16 is added to the window bits for a gzip header and trailer.
-        let status = unsafe deflateInit2_(
-            stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION,
-            Int32(MemoryLayout<z_stream>.size))
-        precondition(status == Z_OK, "zlib has no memory")
-        defer { unsafe deflateEnd(stream) }
-        let capacity = Int(unsafe deflateBound(stream, uLong(tar.count)))
-        return unsafe [UInt8](unsafeUninitializedCapacity: capacity) { output, count in
-            unsafe tar.withUnsafeMutableBufferPointer { input in
-                unsafe (stream.pointee.next_in, stream.pointee.avail_in) = (input.baseAddress, uInt(input.count))
-                unsafe (stream.pointee.next_out, stream.pointee.avail_out) = (output.baseAddress, uInt(capacity))
-                let status = unsafe deflate(stream, Z_FINISH)
-                precondition(status == Z_STREAM_END, "deflateBound leaves room for the whole archive")
-            }
-            count = Int(unsafe stream.pointee.total_out)
-        }
+        let tar = self.bytes + [UInt8](repeating: 0, count: 1024)
+        var file = [UInt8](repeating: 0, count: quorate_gzip_bound(tar.count))
+        let count = unsafe quorate_gzip(tar, UInt32(tar.count), &file, UInt32(file.count))
+        precondition(count > 0, "zlib has no memory")
+        return Array(file[..<count])
     }
 }
