@@ -112,7 +112,8 @@ public final class MemberServer: Sendable {
         for url in clients + configuration.listenPeerURLs + configuration.listenMetricsURLs {
             let listening = HTTPServerConfiguration(addresses: [try MemberURL.address(url)])
             let server = HTTPServer(configuration: listening, methods: MethodTable(), group: group)
-            do { _ = try await server.start() } catch { throw MemberError(.network, "\(url): \(error)") }
+            // It accepts no connection: a client that is waiting for the member would take this server for it.
+            do { _ = try await server.start(opens: false) } catch { throw MemberError(.network, "\(url): \(error)") }
             await server.shutdown(grace: .zero)
         }
     }
