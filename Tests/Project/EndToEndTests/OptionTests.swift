@@ -49,6 +49,15 @@ extension EndToEnd {
                     try Loopback.exchange("GET", "/version", headers: [("Host", "other.test")], port: ports[0])
                 }
                 #expect(foreign.status == 421)
+                // A password that was refused once is tried again.
+                for (old, new, status) in [("secret", "other", Condition.Status.true), ("other", "secret", .false)] {
+                    let change = "echo \(new) | \(stage.tools.etcdctl) --endpoints=\(first.endpoints[0]) --user=root:\(old)"
+                    try #require(
+                        try await Command.run("/bin/sh", ["-c", "\(change) user passwd root --interactive=false"]).status == 0)
+                    try await stage.awaits("the controller notices the password \(new)") { cluster in
+                        cluster.condition("AuthenticationRequired")?.status == status
+                    }
+                }
                 #expect(try await stage.quorate("snapshot", "orders", "--wait").exitCode == 0)
             }
         }

@@ -12,7 +12,7 @@ final class Credentials: Sendable {
     /// Client URLs of members that are not ours yet: they may accept other certificates than ours do.
     private let adopted = Mutex<Set<String>>([])
 
-    /// The uids of clusters without `spec.auth` for which no working password is kept, so that none is looked for again.
+    /// The uids of clusters without `spec.auth` for which no password is kept, so that none is looked for again.
     private let withoutFormerRoot = Mutex<Set<String>>([])
 
     func lacksFormerRoot(_ uid: String) -> Bool { self.withoutFormerRoot.withLock { $0.contains(uid) } }

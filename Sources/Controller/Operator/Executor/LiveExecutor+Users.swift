@@ -56,12 +56,13 @@ extension LiveObserver {
         guard cluster.spec.tls == nil, !self.credentials.lacksFormerRoot(cluster.metadata.uid),
             let kept = try? await self.authorities.rootPasswords(of: cluster).kept
         else { return nil }
+        // Only `spec.auth` adds a password. A kept one that is refused is tried again, since the refusal may not last.
+        self.credentials.setLacksFormerRoot(kept.isEmpty, cluster.metadata.uid)
         let running = observed.processes.filter { $0.pid != nil }.map(\.place.clientURL)
         for login in kept.map({ UserLogin(root: $0, of: cluster) }) {
             if running.isEmpty { return login }
             if await self.isLetIn(login, at: running) != false { return login }
         }
-        self.credentials.setLacksFormerRoot(true, cluster.metadata.uid)
         return nil
     }
 
