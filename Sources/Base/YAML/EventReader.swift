@@ -7,7 +7,7 @@ struct ParserEvent {
         case streamEnd
         case documentStart
         case documentEnd
-        case alias
+        case alias(String)
         case scalar(String, isPlain: Bool)
         case sequenceStart
         case sequenceEnd
@@ -17,8 +17,9 @@ struct ParserEvent {
 
     var kind: Kind
     var mark: Mark
-    var hasAnchor = false
-    var hasTag = false
+    var anchor: String?
+    /// In its long form: `tag:yaml.org,2002:str` for `!!str`.
+    var tag: String?
 }
 
 /// libyaml's parser over a buffer that outlives it.
@@ -56,26 +57,30 @@ struct ParserEvent {
         case YAML_DOCUMENT_START_EVENT: return ParserEvent(kind: .documentStart, mark: mark)
         case YAML_DOCUMENT_END_EVENT: return ParserEvent(kind: .documentEnd, mark: mark)
         case YAML_STREAM_END_EVENT: return ParserEvent(kind: .streamEnd, mark: mark)
-        case YAML_ALIAS_EVENT: return ParserEvent(kind: .alias, mark: mark)
+        case YAML_ALIAS_EVENT: return unsafe ParserEvent(kind: .alias(self.text(event.data.alias.anchor) ?? ""), mark: mark)
         case YAML_SCALAR_EVENT:
             let scalar = unsafe event.data.scalar
             let text = unsafe String(
                 decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
             return unsafe ParserEvent(
                 kind: .scalar(text, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE), mark: mark,
-                hasAnchor: scalar.anchor != nil, hasTag: scalar.tag != nil)
+                anchor: self.text(scalar.anchor), tag: self.text(scalar.tag))
         case YAML_SEQUENCE_START_EVENT:
             let start = unsafe event.data.sequence_start
             return unsafe ParserEvent(
-                kind: .sequenceStart, mark: mark, hasAnchor: start.anchor != nil, hasTag: start.tag != nil)
+                kind: .sequenceStart, mark: mark, anchor: self.text(start.anchor), tag: self.text(start.tag))
         case YAML_SEQUENCE_END_EVENT: return ParserEvent(kind: .sequenceEnd, mark: mark)
         case YAML_MAPPING_START_EVENT:
             let start = unsafe event.data.mapping_start
             return unsafe ParserEvent(
-                kind: .mappingStart, mark: mark, hasAnchor: start.anchor != nil, hasTag: start.tag != nil)
+                kind: .mappingStart, mark: mark, anchor: self.text(start.anchor), tag: self.text(start.tag))
         case YAML_MAPPING_END_EVENT: return ParserEvent(kind: .mappingEnd, mark: mark)
         default: return ParserEvent(kind: .streamStart, mark: mark)
         }
+    }
+
+    private static func text(_ pointer: UnsafeMutablePointer<yaml_char_t>?) -> String? {
+        unsafe pointer.map { unsafe String(cString: $0) }
     }
 
     private func failure() -> YAMLError {
@@ -83,6 +88,9 @@ struct ParserEvent {
             unsafe self.parser.pointee.problem.map { unsafe String(cString: $0) } ?? "out of memory"
         let context = unsafe self.parser.pointee.context.map { unsafe String(cString: $0) }
         let mark = unsafe Mark(self.parser.pointee.problem_mark)
+        if context == "while scanning an alias" {
+            return YAMLError(mark: unsafe Mark(self.parser.pointee.context_mark), message: TreeBuilder.asteriskHint)
+        }
         let hint =
             problem == "found character that cannot start any token"
             ? " (a tab for indentation, or one of %@` at the start of a value: use spaces, or quotes)"

@@ -117,35 +117,53 @@ public struct Mapping: Sendable, Hashable {
     }
 
     public private(set) var entries: [Entry] = []
+    /// The position of each key. Small mappings have none, since a scan is faster.
+    private var positions: [String: Int]?
+
+    private static let maxUnindexed = 32
 
     public init() {}
 
     public var isEmpty: Bool { self.entries.isEmpty }
     public var keys: [String] { self.entries.map(\.key) }
 
-    /// Setting keeps the place of a key that is there, and adds a new one at the end; nil removes.
+    public static func == (left: Mapping, right: Mapping) -> Bool { left.entries == right.entries }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(self.entries) }
+
+    /// Setting keeps the position of an existing key, and adds a new one at the end. Nil removes the key, in linear time.
     public subscript(key: String) -> Node? {
-        get { self.entries.first { $0.key == key }?.value }
+        get { self.position(of: key).map { self.entries[$0].value } }
         set {
-            let index = self.entries.firstIndex { $0.key == key }
-            switch (index, newValue) {
+            switch (self.position(of: key), newValue) {
             case (let index?, let value?): self.entries[index].value = value
-            case (let index?, nil): self.entries.remove(at: index)
-            case (nil, let value?):
-                self.entries.append(Entry(key: key, keyMark: value.mark, value: value))
+            case (let index?, nil):
+                self.entries.remove(at: index)
+                self.positions?[key] = nil
+                self.positions = self.positions?.mapValues { $0 > index ? $0 - 1 : $0 }
+            case (nil, let value?): self.append(newKey: key, mark: value.mark, value)
             case (nil, nil): break
             }
         }
     }
 
-    /// Where a key stands.
+    /// Where a key is in the text.
     public func keyMark(_ key: String) -> Mark? {
-        self.entries.first { $0.key == key }?.keyMark
+        self.position(of: key).map { self.entries[$0].keyMark }
     }
 
     /// Adds an entry whose key the caller knows to be new.
     mutating func append(newKey key: String, mark: Mark, _ value: Node) {
+        self.positions?[key] = self.entries.count
         self.entries.append(Entry(key: key, keyMark: mark, value: value))
+        if self.positions == nil, self.entries.count > Self.maxUnindexed {
+            self.positions = Dictionary(self.entries.enumerated().map { ($1.key, $0) }) { first, _ in first }
+        }
+    }
+
+    private func position(of key: String) -> Int? {
+        if let positions { return positions[key] }
+        return self.entries.firstIndex { $0.key == key }
     }
 }
 

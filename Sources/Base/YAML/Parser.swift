@@ -1,23 +1,37 @@
-extension Node {
-    /// Reads every document of a YAML text (JSON is YAML too).
-    ///
-    /// Strict: only UTF-8, YAML 1.2's core scalars, each key once, and no anchor, alias or tag. Reports every error, not only
-    /// the first, up to an error of syntax, after which nothing can be read.
-    public static func read(yaml bytes: [UInt8], limits: Limits = Limits()) -> [ParsedDocument] {
-        func refused(_ error: YAMLError) -> [ParsedDocument] {
-            [ParsedDocument(root: nil, errors: [error])]
-        }
+/// What to do when a mapping has a key twice.
+public enum DuplicateKeys: Sendable {
+    case refuse
+    /// As Go's YAML readers do in kubeconfig files and etcd's configuration file.
+    case keepLast
+}
 
-        guard bytes.count <= limits.size else {
-            let mark = Mark(line: 1, column: 1)
-            return refused(
-                YAMLError(mark: mark, message: "\(bytes.count) bytes; at most \(limits.size) are read"))
+extension Node {
+    /// Reads every document of a YAML or JSON text, in UTF-8 or UTF-16.
+    ///
+    /// Scalars follow YAML 1.2's core schema. Aliases and merge keys (`<<`) are expanded, and count against the limits as if
+    /// they were written out. Reports every error up to the first syntax error, after which nothing can be read.
+    public static func read(yaml bytes: [UInt8], limits: Limits = Limits()) -> [ParsedDocument] {
+        self.read(yaml: bytes, limits: limits, duplicateKeys: .refuse)
+    }
+
+    public static func read(yaml bytes: [UInt8], limits: Limits = Limits(), duplicateKeys: DuplicateKeys) -> [ParsedDocument] {
+        let text: [UInt8]
+        do throws(YAMLError) {
+            guard bytes.count <= limits.size else {
+                throw YAMLError(
+                    mark: Mark(line: 1, column: 1), message: "\(bytes.count) bytes; at most \(limits.size) are read")
+            }
+            text = try normalizedUTF8(bytes)
+            if let error = encodingError(text) { throw error }
+        } catch {
+            return [ParsedDocument(root: nil, errors: [error])]
         }
-        let isMarked = bytes.starts(with: [0xEF, 0xBB, 0xBF])
-        let text = isMarked ? Array(bytes.dropFirst(3)) : bytes
-        if let error = encodingError(text) { return refused(error) }
+        // libyaml refuses JSON's surrogate pairs.
+        if text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{"), let root = try? Node.read(json: text, limits: limits) {
+            return [ParsedDocument(root: root)]
+        }
         return unsafe text.withUnsafeBufferPointer { buffer in
-            var builder = TreeBuilder(limits: limits)
+            var builder = TreeBuilder(limits: limits, duplicateKeys: duplicateKeys)
             do throws(YAMLError) {
                 var reader = try unsafe EventReader(unsafe: buffer)
                 while try builder.handle(reader.next()) {}
@@ -27,138 +41,20 @@ extension Node {
             return builder.documents
         }
     }
-}
 
-/// Builds trees from events. Its stack is on the heap, so that deep nesting cannot overflow the thread's.
-struct TreeBuilder {
-    private struct Key: Equatable {
-        var text: String
-        var mark: Mark
-        /// False for a key that was refused: its value is read and left out.
-        var counts: Bool
-    }
-
-    /// A sequence or a mapping that has begun.
-    private struct Frame {
-        var mark: Mark
-        var isMapping: Bool
-        var elements: [Node] = []
-        var mapping = Mapping()
-        /// The key whose value comes next.
-        var key: Key?
-        var seen: Set<String> = []
-    }
-
-    private let limits: Limits
-    private var stack: [Frame] = []
-    private var root: Node?
-    private var errors: [YAMLError] = []
-    private var nodes = 0
-    private(set) var documents: [ParsedDocument] = []
-
-    init(limits: Limits) {
-        self.limits = limits
-    }
-
-    /// - Returns: Whether there is more to come.
-    mutating func handle(_ event: ParserEvent) throws(YAMLError) -> Bool {
-        if event.hasAnchor { self.refuse(event.mark, "anchors are not allowed: write the value out") }
-        if event.hasTag { self.refuse(event.mark, "tags are not allowed") }
-        switch event.kind {
-        case .streamEnd: return false
-        case .streamStart, .documentStart: break
-        case .documentEnd:
-            self.documents.append(ParsedDocument(root: self.root, errors: self.errors))
-            self.root = nil
-            self.errors = []
-        case .alias:
-            self.refuse(event.mark, "aliases are not allowed: write the value out")
-            try self.add(Node(.null, mark: event.mark))
-        case .scalar(let text, let isPlain):
-            try self.scalar(text, isPlain: isPlain, mark: event.mark)
-        case .sequenceStart: try self.push(Frame(mark: event.mark, isMapping: false))
-        case .mappingStart: try self.push(Frame(mark: event.mark, isMapping: true))
-        case .sequenceEnd, .mappingEnd: try self.pop()
-        }
-        return true
-    }
-
-    /// Ends the text at an error after which nothing can be read.
-    mutating func stop(_ error: YAMLError) {
-        self.documents.append(ParsedDocument(root: nil, errors: self.errors + [error]))
-    }
-
-    private mutating func scalar(_ text: String, isPlain: Bool, mark: Mark) throws(YAMLError) {
-        guard let top = self.stack.indices.last, self.stack[top].isMapping, self.stack[top].key == nil
-        else {
-            return try self.add(
-                isPlain
-                    ? Node(Scalar.resolve(text), mark: mark, source: text) : Node(.string(text), mark: mark))
-        }
-        try self.count(mark)
-        let isNew = self.stack[top].seen.insert(text).inserted
-        if !isNew {
-            let first = self.stack[top].mapping.keyMark(text) ?? mark
-            self.refuse(mark, "\(quoted(text)) is given twice, first in line \(first.line)")
-        }
-        self.stack[top].key = Key(text: text, mark: mark, counts: isNew)
-    }
-
-    private mutating func push(_ frame: Frame) throws(YAMLError) {
-        guard self.stack.count < self.limits.depth else {
-            throw YAMLError(
-                mark: frame.mark, path: self.path, message: "nested more than \(self.limits.depth) deep")
-        }
-        self.stack.append(frame)
-    }
-
-    private mutating func pop() throws(YAMLError) {
-        guard let frame = self.stack.popLast() else { return }
-        try self.add(
-            Node(frame.isMapping ? .mapping(frame.mapping) : .sequence(frame.elements), mark: frame.mark))
-    }
-
-    /// Puts a whole node where it belongs.
-    private mutating func add(_ node: Node) throws(YAMLError) {
-        try self.count(node.mark)
-        guard let top = self.stack.indices.last else {
-            self.root = node
-            return
-        }
-        guard self.stack[top].isMapping else {
-            self.stack[top].elements.append(node)
-            return
-        }
-        if let key = self.stack[top].key {
-            if key.counts { self.stack[top].mapping.append(newKey: key.text, mark: key.mark, node) }
-            self.stack[top].key = nil
-        } else {
-            self.refuse(node.mark, "a key must be a string")
-            self.stack[top].key = Key(text: "", mark: node.mark, counts: false)
+    /// The value as a boolean of YAML 1.1, which Go's readers follow: `yes`, `no`, `on` and `off` count if they are not quoted.
+    public var yaml11Bool: Bool? {
+        switch self.source {
+        case "y", "Y", "yes", "Yes", "YES", "on", "On", "ON": true
+        case "n", "N", "no", "No", "NO", "off", "Off", "OFF": false
+        default: self.bool
         }
     }
 
-    private mutating func count(_ mark: Mark) throws(YAMLError) {
-        self.nodes += 1
-        guard self.nodes <= self.limits.nodes else {
-            throw YAMLError(mark: mark, message: "more than \(self.limits.nodes) values")
-        }
-    }
-
-    private mutating func refuse(_ mark: Mark, _ message: String) {
-        self.errors.append(YAMLError(mark: mark, path: self.path, message: message))
-    }
-
-    /// The keys and indices that lead to where the builder is.
-    private var path: String {
-        var path = ""
-        for frame in self.stack {
-            if let key = frame.key {
-                path += (path.isEmpty ? "" : ".") + key.text
-            } else if !frame.isMapping {
-                path += "[\(frame.elements.count)]"
-            }
-        }
-        return path
+    /// The value as an integer, also if it is written as a float. Helm renders 8589934592 as `8.589934592e+09`.
+    public var wholeNumber: Int128? {
+        // Larger floats may have been rounded.
+        guard case .float(let value) = self.value else { return self.int }
+        return value.magnitude <= 0x1p53 ? Int128(exactly: value) : nil
     }
 }

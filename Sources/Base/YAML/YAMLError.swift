@@ -39,3 +39,10 @@ public struct ParsedDocument: Sendable, Hashable {
         self.errors = errors
     }
 }
+
+/// A key as it appears in the path of an error: shortened, and quoted if it has characters that need an escape.
+public func pathComponent(_ key: String) -> String {
+    let shown = String(String.UnicodeScalarView(key.unicodeScalars.prefix(320)))
+    let escaped = quoted(shown)
+    return (escaped.utf8.count == shown.utf8.count + 2 ? shown : escaped) + (shown.utf8.count < key.utf8.count ? "…" : "")
+}

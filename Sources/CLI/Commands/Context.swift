@@ -17,6 +17,8 @@ struct Context: Sendable {
     /// Called by a command that shows news until it is stopped: it ends when nobody reads them any more.
     var endWithReader: @Sendable () -> Void = {}
     var caller = Caller.plain
+    /// Standard output without escaping, for redrawing the screen; nil to use ``write``.
+    var draw: (@Sendable (String) -> Void)?
 
     var now: Timestamp { self.clock.now() }
 
@@ -53,7 +55,7 @@ extension ControllerCommand {
                         client: client, clock: SystemClock(), terminal: .standardOutput(), ask: Terminal.canAsk() ? ask : nil,
                         write: { Terminal.write($0, to: STDOUT_FILENO) },
                         note: { Terminal.write(caller.adapt($0), to: STDERR_FILENO) }, endWithReader: Terminal.endWithReader,
-                        caller: caller))
+                        caller: caller, draw: { Terminal.draw($0, to: STDOUT_FILENO) }))
             }
         } catch {
             throw caller.adapt(error)

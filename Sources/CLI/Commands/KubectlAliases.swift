@@ -1,3 +1,5 @@
+internal import ArgumentParser
+
 /// Rewrites kubectl-style command lines to the form that the parser accepts.
 enum KubectlAliases {
     /// What a word that is no command here is called. Others are found by their letters.
@@ -33,6 +35,13 @@ enum KubectlAliases {
 
     /// Parts such words as `-oyaml`, which the parser takes for several options.
     static func parted(_ arguments: [String]) -> [String] {
+        if arguments.first == "apply" {
+            // kubectl's `--dry-run` has an optional value.
+            let values = Apply.DryRun.allValueStrings
+            return zip(arguments, arguments.dropFirst() + [""]).map {
+                $0 == "--dry-run" && !values.contains($1) ? "--dry-run=server" : $0
+            }
+        }
         guard let command = arguments.first, self.commandsWithOptions.contains(command) else { return arguments }
         return arguments.flatMap { word in
             let isShort = word.hasPrefix("-o") || word.hasPrefix("-n")

@@ -49,4 +49,13 @@ struct ObjectName: Sendable, Hashable {
         self.kind = target.kinds[0]
         self.name = name
     }
+
+    /// The objects of `ec a b` or `ec/a es/b`.
+    static func all(_ word: String, _ names: [String], mayBeCluster: Bool = false) throws(ValidationError) -> [ObjectName] {
+        if names.isEmpty { return [try ObjectName(word, nil, mayBeCluster: mayBeCluster)] }
+        if ([word] + names).allSatisfy({ $0.contains("/") }) {
+            return try ([word] + names).map { word throws(ValidationError) in try ObjectName(word, nil) }
+        }
+        return try names.map { name throws(ValidationError) in try ObjectName(word, name) }
+    }
 }

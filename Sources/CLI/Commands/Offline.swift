@@ -22,11 +22,14 @@ struct Output {
     var note: (String) -> Void
     /// Whether standard error is a terminal, where one line can show progress.
     var showsProgress: Bool
+    /// Standard error without escaping, for the progress line; nil to use ``note``.
+    var draw: ((String) -> Void)?
 
     static func standard() -> Output {
         Output(
             terminal: .standardOutput(), write: { Terminal.write($0, to: STDOUT_FILENO) },
-            note: { Terminal.write($0, to: STDERR_FILENO) }, showsProgress: isatty(STDERR_FILENO) == 1)
+            note: { Terminal.write($0, to: STDERR_FILENO) }, showsProgress: isatty(STDERR_FILENO) == 1,
+            draw: { Terminal.draw($0, to: STDERR_FILENO) })
     }
 
     func print(_ lines: [String]) {
@@ -39,7 +42,7 @@ struct Output {
 
     /// Runs a recovery with progress on one line, and its errors as the command's.
     func run<Value>(_ work: (ProgressReport?) throws(RecoveryError) -> Value) throws(CommandError) -> Value {
-        let meter = ProgressMeter(note: self.note)
+        let meter = ProgressMeter(note: self.draw ?? self.note)
         do throws(RecoveryError) {
             let value = try work(self.showsProgress ? meter.show : nil)
             meter.clear()
@@ -69,7 +72,7 @@ final class ProgressMeter {
         defer { self.shownAt = now }
         guard self.shownAt != nil else { return }
         self.isShown = true
-        self.note("\r\u{1B}[K\(Self.line(progress))")
+        self.note("\r\u{1B}[K\(Terminal.escaped(Self.line(progress)))")
     }
 
     static func line(_ progress: RecoveryProgress) -> String {

@@ -38,3 +38,20 @@ struct TimeSpan: Sendable, Hashable, ExpressibleByArgument, CustomStringConverti
         return Timestamp(seconds: now.seconds - span.seconds)
     }
 }
+
+/// The value of a `--timeout` option: a ``TimeSpan``, or a number of seconds.
+struct Timeout: Sendable, Hashable, ExpressibleByArgument, CustomStringConvertible {
+    private var span: TimeSpan
+
+    init(seconds: Int64) {
+        self.span = TimeSpan(seconds: seconds)
+    }
+
+    init?(argument: String) {
+        guard let span = TimeSpan(argument: Int64(argument).map { "\(max(0, $0))s" } ?? argument) else { return nil }
+        self.span = span
+    }
+
+    var duration: Duration { self.span.duration }
+    var description: String { self.span.description }
+}

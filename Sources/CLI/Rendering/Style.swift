@@ -8,6 +8,9 @@ package struct Style: Sendable, Hashable {
         case yellow = "33"
     }
 
+    /// The parameters of every escape sequence that ``paint(_:_:)`` writes.
+    static let codes = Colour.allCases.map(\.rawValue) + ["0"]
+
     var isColoured: Bool
 
     package static let plain = Style(isColoured: false)

@@ -37,8 +37,29 @@ package struct Terminal: Sendable, Hashable {
         isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1
     }
 
-    /// Writes the whole text, or as much as the reader takes. Where nobody reads standard output any more, the program ends.
+    /// Writes a text with its control characters escaped, since it may quote files, keys or the output of members.
     package static func write(_ text: String, to descriptor: Int32) {
+        self.draw(self.escaped(text), to: descriptor)
+    }
+
+    /// Replaces control characters with escapes such as `\x1b`. Line feeds, tabs and the colors of ``Style`` are kept.
+    package static func escaped(_ text: String) -> String {
+        guard text.utf8.contains(where: { $0 < 0x20 && $0 != 0x0A || $0 == 0x7F || $0 == 0xC2 }) else { return text }
+        var result = String.UnicodeScalarView()
+        var rest = text.unicodeScalars[...]
+        while let scalar = rest.popFirst() {
+            let isColor = scalar == "\u{1B}" && Style.codes.contains { rest.starts(with: "[\($0)m".unicodeScalars) }
+            if scalar.properties.generalCategory != .control || scalar == "\n" || scalar == "\t" || isColor {
+                result.append(scalar)
+            } else {
+                result += "\\x\(scalar.value < 16 ? "0" : "")\(String(scalar.value, radix: 16))".unicodeScalars
+            }
+        }
+        return String(result)
+    }
+
+    /// Writes a text as it is, for output that moves the cursor. The program exits if nobody reads standard output.
+    package static func draw(_ text: String, to descriptor: Int32) {
         var bytes = Array(text.utf8)[...]
         while !bytes.isEmpty {
             let count = unsafe bytes.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }

@@ -22,7 +22,7 @@ enum Verb: String, CaseIterable, Sendable {
     }
 }
 
-/// An option in a request's query. One that is not understood could change the outcome, so it is refused: see ``check(_:_:)``.
+/// An option in a request's query.
 struct QueryOption: Sendable {
     var name: String
     var verbs: [Verb]
@@ -63,10 +63,12 @@ struct QueryOption: Sendable {
             QueryOption("force", [.apply]),
         ] + DeleteOptions.names.map { QueryOption($0, [.delete]) }
 
-    /// Refuses what a verb does not understand. An option without a value counts as left out.
+    /// Refuses an option of another verb, and a misspelled one such as `dryrun`, since ignoring it would change the outcome.
+    /// Other parameters are ignored, as in Kubernetes. An option without a value counts as absent.
     static func check(_ request: APIRequest, _ verb: Verb) throws(StatusError) {
         for (name, value) in request.query.sorted(by: { $0.key < $1.key }) {
             guard let option = self.all.first(where: { $0.name == name && $0.verbs.contains(verb) }) else {
+                guard OneTimeRequests.nearest(name, in: self.all.map(\.name)) != nil else { continue }
                 let known = self.all.filter { $0.verbs.contains(verb) }.map(\.name).joined(separator: ", ")
                 throw .badRequest("\(quoted(name)) is not understood here, and nothing was done: use \(known)")
             }

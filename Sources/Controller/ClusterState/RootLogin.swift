@@ -44,15 +44,24 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
     /// Makes a password of what a file or a Secret has.
     /// - Parameter place: Where it stands, for people.
     public static func read(_ bytes: [UInt8], from place: String) throws(ActionError) -> String {
-        var bytes = bytes[...]
-        while bytes.last == 0x0A || bytes.last == 0x0D { bytes.removeLast() }
+        var bytes = bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        // Blank lines at the end are dropped. Spaces, quotes and `#` in the first line are part of the password.
+        if let end = bytes.firstIndex(where: { $0 == 0x0A || $0 == 0x0D }),
+            bytes[end...].allSatisfy({ (1...0x20).contains($0) })
+        {
+            bytes = bytes[..<end]
+        }
         let refusal: String?
         switch bytes.count {
         case 0: refusal = "is empty"
+        case _ where bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]):
+            refusal = "is UTF-16; save it as UTF-8"
         // bcrypt reads no further, and etcd refuses more.
         case 73...: refusal = "has \(bytes.count) bytes, and a password at most 72"
         default:
-            refusal = bytes.contains { $0 < 0x20 } ? "has more than one line, or control characters" : nil
+            refusal =
+                bytes.contains { $0 < 0x20 }
+                ? "has more than one line, or control characters; it must hold only the password" : nil
         }
         guard refusal == nil, let text = String(validating: bytes, as: UTF8.self) else {
             throw ActionError(

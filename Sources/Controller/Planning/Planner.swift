@@ -11,10 +11,12 @@ public enum Planner {
         var input = start
         input.isPlan = true
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
+        model.trustsSources = true
         var steps: [PlanStep] = []
         var blocked: [BlockedAction] = []
         var idle = 0
         var synced: Condition?
+        var incomplete: String? = "it has more than \(self.limit) steps"
         while steps.count < self.limit, idle < 20 {
             let decision = decide(input)
             blocked = decision.blocked
@@ -26,25 +28,39 @@ public enum Planner {
             guard let action = decision.action else {
                 let isOver = decision.status.operation == nil && decision.requeueAfter >= DecisionBuilder.steadyInterval
                 idle = isOver ? 20 : idle + 1
+                // A blocked action is reported by itself.
+                if idle == 20 { incomplete = isOver || !blocked.isEmpty ? nil : "the controller then waits: \(decision.why)" }
                 continue
             }
             idle = 0
             let before = ClusterView(input).tolerance
-            guard let outcome = try? model.perform(action, now: input.now) else { break }
-            input.memory.record(outcome, of: action, at: input.now)
+            do throws(ActionError) {
+                input.memory.record(try model.perform(action, now: input.now), of: action, at: input.now)
+            } catch {
+                incomplete = "\(action.description) is expected to fail: \(error.message)"
+                break
+            }
             input.observed = model.observe(input.cluster)
             input.observed.engineRefusal = start.observed.engineRefusal
             steps.append(
                 PlanStep(
                     action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),
                     toleranceAfter: max(ClusterView(input).tolerance, -1)))
-            if action == .forget { break }
+            if action.startsMembers, let refusal = start.observed.engineRefusal {
+                incomplete = "\(steps.removeLast().action) is expected to fail: \(refusal)"
+                break
+            }
+            if action == .forget {
+                incomplete = nil
+                break
+            }
         }
-        guard let synced, synced.status == .false else {
-            return Plan(steps: steps, blocked: blocked, summary: self.summary(steps, blocked, isAsFile: true))
+        var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false)
+        if start.cluster.status.clusterID == nil, let source = start.cluster.spec.bootstrap?.restore?.from {
+            summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(source)"
         }
-        let summary = "\(self.summary(steps, blocked, isAsFile: false)) \(self.doubt(synced.reason))"
-        var plan = Plan(steps: steps, blocked: blocked, summary: summary)
+        guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
+        var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
         plan.notes = [synced.message]
         return plan
     }
@@ -60,7 +76,14 @@ public enum Planner {
         }
     }
 
-    private static func summary(_ steps: [PlanStep], _ blocked: [BlockedAction], isAsFile: Bool) -> String {
+    /// - Parameter incomplete: Why the steps do not reach the spec; nil if they do, or end at a blocked action.
+    private static func summary(
+        _ steps: [PlanStep], _ blocked: [BlockedAction], _ incomplete: String?, isAsFile: Bool
+    ) -> String {
+        if let incomplete {
+            let known = steps.isEmpty ? "" : self.summary(steps, blocked, nil, isAsFile: isAsFile) + " "
+            return "\(known)The plan is incomplete, because \(incomplete)\(incomplete.hasSuffix(".") ? "" : ".")"
+        }
         if steps.isEmpty {
             return blocked.isEmpty
                 ? isAsFile
@@ -79,6 +102,8 @@ extension PlanStep.Risk {
 }
 
 extension Action {
+    fileprivate var startsMembers: Bool { self.id.kind == .start || self.id.kind == .restart }
+
     /// What carrying it out may cost.
     public var risk: PlanStep.Risk {
         switch self {

@@ -104,7 +104,9 @@ public struct StorageSpec: Sendable, Hashable {
     /// Why the quota cannot be meant: no database would take a second write.
     public var refusal: String? {
         guard self.quota < 1 << 20 else { return nil }
-        let meant = self.quota <= 64 ? "\(self.quota)Gi" : "\(self.quota)Mi"
+        // `512Ki` is taken for `512Mi`, and a small number for one that lacks its unit.
+        let number = self.quota > 8192 ? self.quota >> 10 : self.quota
+        let meant = self.quota <= 64 ? "\(number)Gi" : "\(max(16, number))Mi"
         return "is \(self.quota) bytes, which the first writes fill: did you mean \(meant)? "
             + "Give at least \(Self.text(Self.leastSensible))"
     }

@@ -140,7 +140,7 @@ public enum Manifest {
     ) -> ManifestReading {
         var result = ManifestReading()
         var places: [[String]: Int] = [:]
-        for document in self.documents(bytes) {
+        for document in Node.read(yaml: bytes).flatMap(self.items) {
             var errors = document.errors.map { SpecError(file: file, $0) }
             var reading = Reading(file: file, origin: .file)
             let resource = document.root.flatMap { $0.isNull ? nil : self.resource($0, &reading) }
@@ -183,12 +183,13 @@ public enum Manifest {
         return result
     }
 
-    private static func documents(_ bytes: [UInt8]) -> [ParsedDocument] {
-        do throws(YAMLError) {
-            return Node.read(yaml: try SpecText.utf8(bytes))
-        } catch {
-            return [ParsedDocument(root: nil, errors: [error])]
-        }
+    /// The items of a list such as `kubectl get -o yaml` prints. Any other document is returned as it is.
+    private static func items(of document: ParsedDocument) -> [ParsedDocument] {
+        guard let root = document.root, let kind = root["kind"]?.string,
+            kind == "List" || Self.kinds.contains(where: { kind == "\($0)List" }), let items = root["items"]?.sequence
+        else { return [document] }
+        guard document.errors.isEmpty else { return [ParsedDocument(root: .null, errors: document.errors)] }
+        return items.map { ParsedDocument(root: $0) }
     }
 
     /// Whether a file of this name is read where a directory is given: not what editors leave there, such as `orders.yaml~`,

@@ -8,11 +8,16 @@ struct CredentialFiles: Sendable {
 
     /// - Returns: The text without white space around it.
     func text(_ path: String) throws(KubernetesError) -> String {
+        let bytes = try self.bytes(path)
+        return String(decoding: bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0), as: UTF8.self).trimmed
+    }
+
+    func bytes(_ path: String) throws(KubernetesError) -> [UInt8] {
         do throws(DiskError) {
             let file = try self.disk.open(path, .read)
             let bytes = try file.read(at: 0, count: 16 << 20)
             try file.close()
-            return String(decoding: bytes, as: UTF8.self).trimmed
+            return bytes
         } catch {
             throw KubernetesError(.unauthorized, "\(path) cannot be read: \(error)")
         }

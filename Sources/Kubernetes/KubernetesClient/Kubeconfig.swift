@@ -22,7 +22,7 @@ struct Kubeconfig {
             throw self.fault("there is no such file; KUBECONFIG in the environment can name another")
         }
         for path in found {
-            let document = Node.read(yaml: Array(try files.text(path).utf8)).first
+            let document = Node.read(yaml: try files.bytes(path), duplicateKeys: .keepLast).first
             if let error = document?.errors.first { throw KubernetesError(.invalid, "\(path): \(error)") }
             guard let root = document?.root else { continue }
             if let name = root["current-context"]?.string, !name.isEmpty, self.currentContext == nil {
@@ -66,7 +66,7 @@ struct Kubeconfig {
             server: server.hasSuffix("/") ? String(server.dropLast()) : server,
             namespace: context.node["namespace"]?.string ?? "default", credentials: credentials)
         if let name = cluster.node["tls-server-name"]?.string, !name.isEmpty { access.serverName = name }
-        access.isUnverified = cluster.node["insecure-skip-tls-verify"]?.bool ?? false
+        access.isUnverified = cluster.node["insecure-skip-tls-verify"]?.yaml11Bool ?? false
         return access
     }
 

@@ -74,6 +74,8 @@ import Testing
         #expect(try Credentials(file: Self.file, profile: "default") == Credentials(key: "ONE", secret: "a=b"))
         #expect(try Credentials(file: Self.file, profile: "other") == Credentials(key: "TWO", secret: "c", token: "d"))
         #expect("\(Credentials(key: "ONE", secret: "hidden"))" == "ONE")
+        let saved = "\u{FEFF}[default] # ours\r\naws_access_key_id = \"ONE\" ; old\r\naws_secret_access_key='a#b'\r\n\r\n"
+        #expect(try Credentials(file: saved, profile: "default") == Credentials(key: "ONE", secret: "a#b"))
         #expect(Credentials(environment: ["AWS_ACCESS_KEY_ID": "ONE"]) == nil)
         let variables = ["AWS_ACCESS_KEY_ID": "ONE", "AWS_SECRET_ACCESS_KEY": "a", "AWS_SESSION_TOKEN": ""]
         #expect(Credentials(environment: variables) == Credentials(key: "ONE", secret: "a"))

@@ -45,10 +45,12 @@ import YAML
     @Test(arguments: [
         ("a: 1\nb: 2\na: 3\n", "3:1: \"a\" is given twice, first in line 1"),
         ("a:\n  b: {c: 1, c: 2}\n", "2:13: a.b: \"c\" is given twice, first in line 2"),
-        ("a: &x 1\n", "1:4: a: anchors are not allowed: write the value out"),
-        ("- &x {a: 1}\n", "1:3: [0]: anchors are not allowed: write the value out"),
-        ("a: !!str 1\n", "1:4: a: tags are not allowed"),
-        ("a: ! x\n", "1:4: a: tags are not allowed"),
+        ("a: !secret x\n", "1:4: a: the tag \"!secret\" is not supported"),
+        ("a: *nothing\n", "1:4: a: the anchor &nothing is not defined before this alias"),
+        ("a: &x [*x]\n", "1:8: a[0]: the anchor &x is not defined before this alias"),
+        ("a: */30 * * * *\n", "1:4: a value that starts with * must be quoted, as in \"*/30 * * * *\""),
+        ("a: {<<: 1}\n", "1:9: a.<<: only mappings can be merged"),
+        ("\"\\e\": {b: 1, b: 2}\n", "1:14: \"\\u001b\": \"b\" is given twice, first in line 1"),
         ("? [1, 2]\n: x\n", "1:3: a key must be a string"),
         ("? {a: 1}\n: x\n", "1:3: a key must be a string"),
         ("a: b: c\n", "1:5: mapping values are not allowed in this context"),
@@ -69,19 +71,41 @@ import YAML
         #expect(self.read(text).flatMap(\.errors).map(\.description) == [expected], "\(text)")
     }
 
-    @Test func refusesAliases() {
-        let errors = self.read("a: &x [1]\nb: *x\nc: [*x, *x]\n").flatMap(\.errors).map(\.description)
-        #expect(
-            errors == [
-                "1:4: a: anchors are not allowed: write the value out",
-                "2:4: b: aliases are not allowed: write the value out",
-                "3:5: c[0]: aliases are not allowed: write the value out",
-                "3:9: c[1]: aliases are not allowed: write the value out",
-            ])
-        // The bomb of a billion laughs stops at its first line.
-        #expect(!self.read("a: &a [x,x]\nb: &b [*a,*a]\nc: [*b,*b]").flatMap(\.errors).isEmpty)
-        // An alias of nothing is an alias.
-        #expect(self.read("a: *nothing").flatMap(\.errors).map(\.mark) == [Mark(line: 1, column: 4)])
+    @Test(arguments: [
+        ("a: &x [1]\nb: *x\nc: [*x, *x]", "{a: [1], b: [1], c: [[1], [1]]}"),
+        ("a: &x {k: 1, l: 2}\nb: {l: 3, <<: *x}", "{a: {k: 1, l: 2}, b: {l: 3, k: 1}}"),
+        ("a: &x {k: 1}\nb: &y {k: 2, l: 2}\nc: {<<: [*x, *y]}", "{a: {k: 1}, b: {k: 2, l: 2}, c: {k: 1, l: 2}}"),
+        ("a: &x b\n*x : 1\n'<<': 2", "{a: b, b: 1, '<<': 2}"),
+        ("a: !!str 3.5\nb: !!int '3'", "{a: '3.5', b: 3}"),
+        (#"{"a": "\ud83d\ude80"}"#, "a: 🚀"),
+    ])
+    func expandsAliasesAndMerges(text: String, expanded: String) {
+        let documents = self.read(text)
+        #expect(documents.flatMap(\.errors) == [])
+        #expect(documents.map(\.root) == self.read(expanded).map(\.root))
+    }
+
+    @Test func boundsTheExpansionOfAliases() {
+        func error(_ first: String, _ next: (Int) -> String) -> String? {
+            let lines = ["k0: &a0 \(first)"] + (1..<100).map { "k\($0): &a\($0) \(next($0 - 1))" }
+            return self.read(lines.joined(separator: "\n")).flatMap(\.errors).first?.message
+        }
+        #expect(error("x") { "[*a\($0), *a\($0)]" } == "more than 200000 values")
+        #expect(error("x") { "[*a\($0)]" } == "nested more than 64 deep")
+        #expect(error(String(repeating: "x", count: 1 << 20)) { "*a\($0)" }?.hasPrefix("aliases expand the text") == true)
+    }
+
+    @Test func keepsTheLastOfDuplicateKeysOnRequest() {
+        let documents = Node.read(yaml: Array("a: 1\nb: 2\na: 3".utf8), duplicateKeys: .keepLast)
+        #expect(documents == [ParsedDocument(root: .mapping(["a": 3, "b": 2]))])
+    }
+
+    @Test func largeMappingsFindTheirKeysAfterRemovals() {
+        var mapping = Mapping((0..<200).map { ("k\($0)", .int($0)) })
+        for index in stride(from: 0, to: 200, by: 3) { mapping["k\(index)"] = nil }
+        mapping["k0"] = 0
+        #expect((0..<200).allSatisfy { mapping["k\($0)"] == ($0 % 3 == 0 && $0 > 0 ? nil : .int($0)) })
+        #expect(mapping.keys.last == "k0" && mapping == Mapping(mapping.entries.map { ($0.key, $0.value) }))
     }
 
     @Test func tellsAllThatIsWrong() {

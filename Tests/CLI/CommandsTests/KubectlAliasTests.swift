@@ -32,6 +32,8 @@ struct KubectlAliasTests {
         return switch request.path {
         case "/apis/quorate.dev/v1alpha1/namespaces/other/etcdclusters": list([])
         case "/apis/quorate.dev/v1alpha1/etcdclusters", "\(self.root)/etcdclusters": list([text(Samples.cluster())])
+        case "\(self.root)/etcdclusters?labelSelector=team%3Dshop":
+            list([text(EtcdCluster(metadata: ObjectMeta(name: "selected"), spec: Samples.cluster().spec))])
         case "\(self.root)/etcdclusters/orders": .ok(Samples.cluster().json())
         case "\(self.root)/etcdrestores": list([text(Samples.restore())])
         case let path where path.hasPrefix("\(self.root)/") && path.split(separator: "/").count == 6: list([])
@@ -45,6 +47,17 @@ struct KubectlAliasTests {
         var status = CommandStatus.failed
         try await FakeController.run(self.answer) { _, address in status = await recorder.run(arguments, at: address) }
         return (status, recorder.out, recorder.notes)
+    }
+
+    @Test("Several names, a label selector, and timeouts with or without a unit")
+    func namesAndSelectors() async throws {
+        let both = try await Self.run("get", "ec/orders", "ec/orders", "-o", "name")
+        #expect(both.status == .done && both.out == "etcdcluster/orders\netcdcluster/orders\n")
+        #expect(try await Self.run("delete", "ec", "orders", "missing", "--yes").status == .failed)
+        let selected = try await Self.run("get", "ec", "-l", "team=shop", "-o", "name")
+        #expect(selected.status == .done && selected.out == "etcdcluster/selected\n")
+        #expect(["600", "10m"].map { Timeout(argument: $0)?.duration } == [.seconds(600), .seconds(600)])
+        #expect(KubectlAliases.parted(["apply", "--dry-run", "-f", "a"]) == ["apply", "--dry-run=server", "-f", "a"])
     }
 
     @Test("get without a kind lists the kinds that have objects; several kinds are one list in JSON")

@@ -15,6 +15,12 @@ private func pipeOutput() -> Int32 {
 
 @Suite("Pipes and terminals")
 struct TerminalTests {
+    @Test("Control characters are escaped, except line feeds, tabs and our own colors")
+    func escaping() {
+        let red = Style.coloured.paint("é", .red)
+        #expect(Terminal.escaped("\(red)\t\u{1B}[2J\r\u{9B}\u{7}\n") == "\(red)\t\\x1b[2J\\x0d\\x9b\\x07\n")
+    }
+
     @Test("Who writes to a pipe that nobody reads ends by SIGPIPE, also where the signal is ignored")
     func write() async {
         await #expect(processExitsWith: .signal(SIGPIPE)) {

@@ -24,7 +24,7 @@ import YAML
     @Test(arguments: [
         "pretty=true&timeout=10s&fieldManager=me", "limit=500&resourceVersion=0", "watch=false", "timeoutSeconds=5",
         "fieldSelector=metadata.name%3Dorders,metadata.namespace%3Ddefault", "labelSelector=a%20notin%20(b),!c", "limit=",
-        "allowWatchBookmarks=false", "includeObject=Object",
+        "allowWatchBookmarks=false", "includeObject=Object", "_=1", "cacheBuster=x",
     ]) func listsTake(_ query: String) async throws {
         try await QuietAPI.run { api in
             try await api.send("POST", Server.clusters, clusterText("orders"))

@@ -92,6 +92,18 @@ struct MigrationTests {
         #expect(plan.steps.isEmpty && plan.blocked.map(\.reason) == ["the data has keys of the v2 API"])
     }
 
+    @Test("The plan of a new cluster shows a restore from a file, and says if the engine is not installed")
+    func planOfNewCluster() {
+        var play = Play(replicas: 1)
+        play.cluster.spec.bootstrap = BootstrapSpec()
+        play.cluster.spec.bootstrap?.restore = RestoreSource(from: "/elsewhere/a.snapshot", target: .latest)
+        var input = play.input
+        let plan = Planner.plan(input)
+        #expect(plan.steps.last?.action == "Start orders-1" && plan.summary.contains("quorate verify /elsewhere/a.snapshot"))
+        input.observed.engineRefusal = "etcd is not installed"
+        #expect(Planner.plan(input).summary.contains("Start orders-1 is expected to fail: etcd is not installed"))
+    }
+
     @Test("A cluster with spec.auth is not created without a password, and not available before authentication is enabled")
     func authentication() {
         var play = Play { $0.auth = AuthSpec(rootPasswordFile: "/password") }

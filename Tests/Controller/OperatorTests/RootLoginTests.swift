@@ -87,6 +87,7 @@ struct RootLoginTests {
     @Test("What a file has is a password, or it is said why not")
     func read() throws {
         #expect(try RootPasswords.read(Array("secret\r\n".utf8), from: "f") == "secret")
+        #expect(try RootPasswords.read(Array("\u{FEFF}'se #cret'\r\n \t\r\n\n".utf8), from: "f") == "'se #cret'")
         #expect(try RootPasswords.read(Array(" with spaces ".utf8), from: "f") == " with spaces ")
         for bytes in [[], [0x0A], Array("a\nb".utf8), [0x61, 0], [0xFF], [UInt8](repeating: 0x61, count: 73)] {
             let error = #expect(throws: ActionError.self) { try RootPasswords.read(bytes, from: "/password") }

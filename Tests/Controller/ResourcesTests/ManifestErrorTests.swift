@@ -16,7 +16,9 @@ import YAML
 
     @Test(arguments: [
         ("replicas: three", #"5:13: spec.replicas: "three": must be a whole number, 1 to 9"#),
-        ("replicas: 3.0", "5:13: spec.replicas: 3.0: must be a whole number, 1 to 9"),
+        ("tls: true", "5:8: spec.tls: true: must be a mapping; write tls: {} to enable it with the defaults"),
+        ("tls:", "5:7: spec.tls: is empty: write {} for the defaults, or remove the line"),
+        ("replicas: 3.5", "5:13: spec.replicas: 3.5: must be a whole number, 1 to 9"),
         ("replicas: 10", "5:13: spec.replicas: 10: must be 1 to 9"),
         ("replicas: -1", "5:13: spec.replicas: -1: must be 1 to 9"),
         ("replicas:", "5:12: spec.replicas: is empty: give a value, or remove the line"),
@@ -236,13 +238,12 @@ import YAML
             #"5:19: spec.deletionPolicy: "Remove": must be Retain, SnapshotThenDelete or Delete"#
         ),
         ("replicas: 3\nreplicas: 5", #"6:3: spec: "replicas" is given twice, first in line 5"#),
-        ("replicas: *three", "5:13: spec.replicas: aliases are not allowed: write the value out"),
+        ("replicas: *three", "5:13: spec.replicas: the anchor &three is not defined before this alias"),
     ])
     func tells(spec: String, expected: String) {
         let reading = Manifest.read(manifest(spec))
-        // A refused alias leaves nothing behind, and that is told as well.
         #expect(reading.errors.first?.description == "orders.yaml:" + expected)
-        #expect(reading.errors.count == 1 || spec.contains("*three"))
+        #expect(reading.errors.count == 1)
         #expect(reading.resources.isEmpty)
     }
 

@@ -27,8 +27,11 @@ struct Credentials: Sendable, Hashable, CustomStringConvertible {
     init(file text: String, profile: String) throws(CredentialsProblem) {
         var (isHere, isFound) = (false, false)
         var values: [String: String] = [:]
+        let text = text.unicodeScalars.first == "\u{FEFF}" ? String(text.unicodeScalars.dropFirst()) : text
         for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
-            let line = Self.trimmed(line)
+            // As in the AWS SDK for Go, a comment may follow white space.
+            let comment = [" #", " ;", "\t#", "\t;"].compactMap { line.firstRange(of: $0)?.lowerBound }.min()
+            let line = Self.trimmed(line[..<(comment ?? line.endIndex)])
             guard let first = line.first, first != "#", first != ";" else { continue }
             if first == "[" {
                 guard line.last == "]" else { throw CredentialsProblem("line \(index + 1): expected [PROFILE]") }
@@ -43,7 +46,11 @@ struct Credentials: Sendable, Hashable, CustomStringConvertible {
                 throw CredentialsProblem("line \(index + 1): expected NAME = VALUE")
             }
             guard isHere else { continue }
-            values[Self.trimmed(line[..<equals]).lowercased()] = String(Self.trimmed(line[line.index(after: equals)...]))
+            var value = Self.trimmed(line[line.index(after: equals)...])
+            if value.count >= 2, value.first == value.last, value.first == "\"" || value.first == "'" {
+                value = value.dropFirst().dropLast()
+            }
+            values[Self.trimmed(line[..<equals]).lowercased()] = String(value)
         }
         guard isFound else { throw CredentialsProblem("no profile [\(profile)]; write one, or name another in AWS_PROFILE") }
         for name in ["aws_access_key_id", "aws_secret_access_key"] where values[name]?.isEmpty != false {

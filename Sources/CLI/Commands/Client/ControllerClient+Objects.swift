@@ -5,18 +5,28 @@ internal import YAML
 
 /// The objects of a controller.
 extension ControllerClient {
+    private var writeQuery: String { self.isDryRun ? "?dryRun=All" : "" }
+
+    private func selectorQuery(after separator: String) -> String {
+        self.selector.map { "\(separator)labelSelector=\(PercentEncoding.component($0))" } ?? ""
+    }
     func get<Object: NamedObject>(_: Object.Type, _ name: String) async throws -> Object {
         try Codec.object(await self.send(.GET, self.path(Object.plural, name)))
     }
 
+    func get(_ kind: ResourceKind, _ name: String) async throws -> any NamedObject {
+        func open<Object: NamedObject>(_ type: Object.Type) async throws -> any NamedObject { try await self.get(type, name) }
+        return try await open(kind.type)
+    }
+
     func list<Object: NamedObject>(_: Object.Type) async throws -> ObjectList<Object> {
-        try Codec.list(await self.send(.GET, self.path(Object.plural)))
+        try Codec.list(await self.send(.GET, self.path(Object.plural) + self.selectorQuery(after: "?")))
     }
 
     func create<Object: NamedObject>(_ object: Object) async throws -> Object {
         var object = object
         if let namespace { object.metadata.namespace = namespace }
-        return try Codec.object(await self.send(.POST, self.path(Object.plural), body: object.json()))
+        return try Codec.object(await self.send(.POST, self.path(Object.plural) + self.writeQuery, body: object.json()))
     }
 
     /// Creates an object under a name made of its cluster's and the second it was asked for in. Of several in one second
@@ -36,7 +46,8 @@ extension ControllerClient {
 
     /// Puts an object in the place of the one whose `resourceVersion` it carries.
     func replace<Object: NamedObject>(_ object: Object) async throws -> Object {
-        try Codec.object(await self.send(.PUT, self.path(Object.plural, object.metadata.name), body: object.json()))
+        try Codec.object(
+            await self.send(.PUT, self.path(Object.plural, object.metadata.name) + self.writeQuery, body: object.json()))
     }
 
     /// Replaces the status alone.
@@ -66,7 +77,7 @@ extension ControllerClient {
         _: Object.Type, after resourceVersion: String, receive: (WatchEvent<Object>) async throws -> Bool
     ) async throws {
         let version = resourceVersion.isEmpty ? "" : "&resourceVersion=\(PercentEncoding.component(resourceVersion))"
-        try await self.watch(self.path(Object.plural) + "?watch=true\(version)") { line in
+        try await self.watch(self.path(Object.plural) + "?watch=true\(version)" + self.selectorQuery(after: "&")) { line in
             try await receive(Codec.watchEvent(line))
         }
     }

@@ -15,6 +15,10 @@ struct ControllerClient: Sendable {
     let address: ServerAddress
     /// Where it looks for objects; nil for all namespaces, which can only be listed.
     var namespace: String? = "default"
+    /// The label selector of lists and watches, such as `team=shop`.
+    var selector: String?
+    /// Whether objects that are created or replaced are only checked.
+    var isDryRun = false
     private let identity: ClientIdentity?
     /// By way of an API server; nil for a controller that is asked itself.
     private let proxy: ServiceProxyClient?

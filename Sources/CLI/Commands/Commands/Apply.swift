@@ -2,6 +2,7 @@ internal import ArgumentParser
 internal import Domain
 internal import Platform
 internal import Resources
+internal import YAML
 
 struct Apply: ControllerCommand {
     static let configuration = CommandConfiguration(
@@ -15,6 +16,7 @@ struct Apply: ControllerCommand {
             Examples:
               quorate apply -f orders.yaml
               quorate apply -f specs/ -f extra.yaml
+              quorate apply -f orders.yaml --dry-run
             """)
 
     @Option(
@@ -24,8 +26,16 @@ struct Apply: ControllerCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("How long to wait for an older object to be gone; 0 not at all.", valueName: "seconds"))
-    var timeout = 600
+        help: ArgumentHelp(
+            "How long to wait for the deletion of an object with the same name. 0 does not wait.", valueName: "time"))
+    var timeout = Timeout(seconds: 600)
+
+    enum DryRun: String, CaseIterable, ExpressibleByArgument {
+        case none, client, server
+    }
+
+    @Option(name: .long, help: "Have the controller check the objects, and store nothing. Without a value it means server.")
+    var dryRun = DryRun.none
 
     @OptionGroup var server: ServerOptions
 
@@ -41,9 +51,10 @@ struct Apply: ControllerCommand {
         for object in objects.filter({ $0 is EtcdCluster }) + objects.filter({ !($0 is EtcdCluster) }) {
             var context = context
             context.client.namespace = object.metadata.namespace
+            context.client.isDryRun = self.dryRun != .none
             do {
                 let outcome = try await self.apply(object, in: context)
-                context.print("\(object.reference) \(outcome.rawValue)")
+                context.print("\(object.reference) \(outcome.rawValue)\(self.dryRun == .none ? "" : " (dry run)")")
             } catch let error as RefusedRequest {
                 context.note("error: \(object.reference): \(error.message)\n")
                 if worst != .usage { worst = error.commandError.status }
@@ -72,6 +83,7 @@ struct Apply: ControllerCommand {
             do {
                 let old = try await client.get(Object.self, object.metadata.name)
                 guard old.metadata.deletionTimestamp == nil else {
+                    if client.isDryRun { throw StillThere(message: "is being deleted, so a dry run cannot check it") }
                     try await self.changeDeletion(of: old, by: object, in: context)
                     try await self.awaitEnd(of: old, in: context)
                     continue
@@ -79,7 +91,8 @@ struct Apply: ControllerCommand {
                 var new = object
                 new.metadata.resourceVersion = old.metadata.resourceVersion
                 let stored = try await client.replace(new)
-                return stored.metadata.resourceVersion == old.metadata.resourceVersion ? .unchanged : .configured
+                let isSame = ["spec", "metadata"].allSatisfy { stored.document[$0] == old.document[$0] }
+                return isSame ? .unchanged : .configured
             } catch let error as RefusedRequest where error.code == 409 && attempt < Self.attempts {
                 attempt += 1
             } catch let error as RefusedRequest where error.code == 404 {
@@ -98,7 +111,7 @@ struct Apply: ControllerCommand {
 
     /// Waits until an object is gone. What has its name then is another one.
     private func awaitEnd<Object: NamedObject>(of old: Object, in context: Context) async throws {
-        let deadline = context.clock.uptime() + .seconds(self.timeout)
+        let deadline = context.clock.uptime() + self.timeout.duration
         var (seen, said) = (old, "")
         while true {
             let obstacle = (seen as? EtcdCluster)?.deletionObstacle.map {

@@ -27,8 +27,8 @@ struct Delete: ControllerCommand {
         help: "ec, es, er, ed or eh, or a longer name of the same; or one object as ec/orders.", completion: .names(.kinds()))
     var kind: String?
 
-    @Argument(help: "The object's name, after its kind.", completion: .names(.ofKind))
-    var name: String?
+    @Argument(help: "The names of the objects, after their kind.", completion: .names(.ofKind))
+    var names: [String] = []
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
@@ -44,7 +44,7 @@ struct Delete: ControllerCommand {
     var wait = true
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 10m.", valueName: "time"))
-    var timeout = TimeSpan(seconds: 600)
+    var timeout = Timeout(seconds: 600)
 
     @OptionGroup var server: ServerOptions
 
@@ -52,14 +52,17 @@ struct Delete: ControllerCommand {
         guard (self.kind == nil) != self.files.isEmpty else {
             throw ValidationError("Say what to delete: quorate delete ec/NAME, or quorate delete -f FILE.")
         }
-        if let kind { _ = try ObjectName(kind, self.name) }
+        if let kind { _ = try ObjectName.all(kind, self.names) }
     }
 
     func run(in context: Context) async throws {
         guard let kind else { return try await self.deleteFiles(in: context) }
-        let object = try ObjectName(kind, self.name)
-        let departure = try await self.delete(object.kind.type, object.name, in: context)
-        try await self.awaitEnd(of: [departure].compactMap(\.self), in: context)
+        let objects = try ObjectName.all(kind, self.names)
+        // A misspelled name is reported before anything is deleted.
+        for object in objects.dropFirst() { _ = try await context.client.get(object.kind, object.name) }
+        var departures: [PendingDeletion?] = []
+        for object in objects { departures.append(try await self.delete(object.kind.type, object.name, in: context)) }
+        try await self.awaitEnd(of: departures.compactMap(\.self), in: context)
     }
 
     /// Deletes the objects of files, clusters last: what is asked of a cluster goes before it. What is gone already is no

@@ -18,17 +18,23 @@ struct Describe: ControllerCommand {
         completion: .names(.kindsAndClusters))
     var kind: String
 
-    @Argument(help: "The object's name, after its kind.", completion: .names(.ofKind))
-    var name: String?
+    @Argument(help: "The names of the objects, after their kind.", completion: .names(.ofKind))
+    var names: [String] = []
 
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        _ = try ObjectName(self.kind, self.name, mayBeCluster: true)
+        _ = try ObjectName.all(self.kind, self.names, mayBeCluster: true)
     }
 
     func run(in context: Context) async throws {
-        let object = try ObjectName(self.kind, self.name, mayBeCluster: true)
+        for (index, object) in try ObjectName.all(self.kind, self.names, mayBeCluster: true).enumerated() {
+            if index > 0 { context.print("") }
+            try await self.describe(object, in: context)
+        }
+    }
+
+    private func describe(_ object: ObjectName, in context: Context) async throws {
         let name = object.name
         switch object.kind {
         case .cluster:

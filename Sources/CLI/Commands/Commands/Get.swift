@@ -18,6 +18,7 @@ struct Get: ControllerCommand {
               quorate get ec/orders
               quorate get ec orders -o yaml
               quorate get es -o wide
+              quorate get ec -l team=shop
               quorate get ec -o name
               quorate get ec orders -o jsonpath='{.status.phase}'
               quorate get ec --watch
@@ -49,8 +50,11 @@ struct Get: ControllerCommand {
         completion: .names(.kinds(and: EventList.words)))
     var kind: String?
 
-    @Argument(help: "An object's name; without it, all are listed.", completion: .names(.ofKind))
-    var name: String?
+    @Argument(help: "The names of objects. Without any, all are listed.", completion: .names(.ofKind))
+    var names: [String] = []
+
+    @Option(name: [.customShort("l"), .long], help: "List only objects with these labels, such as team=shop,tier!=test.")
+    var selector: String?
 
     @Option(
         name: [.short, .long],
@@ -77,6 +81,14 @@ struct Get: ControllerCommand {
 
     @OptionGroup var server: ServerOptions
 
+    fileprivate var name: String? { self.names.first }
+
+    /// The objects that are named, if there are several.
+    private func several() throws -> [ObjectName]? {
+        guard let kind, self.names.count > 1 || kind.contains("/") && self.name?.contains("/") == true else { return nil }
+        return try ObjectName.all(kind, self.names)
+    }
+
     /// Nil where objects are asked for.
     private var events: EventList? {
         guard EventList.isMeant(self.kind) else { return nil }
@@ -84,11 +96,21 @@ struct Get: ControllerCommand {
     }
 
     func validate() throws {
-        if let events { return try events.validate() }
+        if let events {
+            guard self.names.count <= 1, self.selector == nil else {
+                throw ValidationError("Events are listed for one object, or for all: quorate get events orders")
+            }
+            return try events.validate()
+        }
         guard self.since == nil else {
             throw ValidationError("--since is for events: quorate get events --since 10m")
         }
+        if try self.several() != nil {
+            guard self.watch || self.allNamespaces || self.selector != nil else { return }
+            throw ValidationError("--watch, -A and -l cannot be combined with several names.")
+        }
         let target = try ObjectTarget(self.kind, self.name)
+        guard self.selector == nil || target.name == nil else { throw ValidationError("Give either a name or -l, not both.") }
         guard !self.watch || target.kinds.count == 1 else {
             throw ValidationError("--watch follows one kind, such as: quorate get ec --watch")
         }
@@ -101,8 +123,13 @@ struct Get: ControllerCommand {
         var (command, context) = (self, context)
         if self.allNamespaces { context.client.namespace = nil }
         if let events { return try await events.run(in: context) }
+        context.client.selector = self.selector
+        if let objects = try self.several() {
+            let kinds = ResourceKind.allCases.filter { kind in objects.contains { $0.kind == kind } }
+            return try await self.show(kinds, named: objects, in: context)
+        }
         let target = try ObjectTarget(self.kind, self.name)
-        command.name = target.name
+        command.names = target.name.map { [$0] } ?? []
         if target.kinds.count == 1 { return try await command.show(target.kinds[0], in: context) }
         try await command.show(target.kinds, in: context)
     }
@@ -123,16 +150,17 @@ struct Get: ControllerCommand {
     }
 
     /// Several kinds, those without objects left out. Names in tables have their kind before them.
-    private func show(_ kinds: [ResourceKind], in context: Context) async throws {
+    private func show(_ kinds: [ResourceKind], named: [ObjectName]? = nil, in context: Context) async throws {
         var (objects, tables): ([any NamedObject], [TextTable]) = ([], [])
-        func add<Object: NamedObject>(_ type: Object.Type) async throws {
-            let items: [Object] =
-                if let name { [try await context.client.get(type, name)] } else { try await context.client.list(type).items }
+        func add<Object: NamedObject>(_ type: Object.Type, _ kind: ResourceKind) async throws {
+            let names = named?.filter { $0.kind == kind }.map(\.name) ?? self.names
+            var items = names.isEmpty ? try await context.client.list(type).items : []
+            for name in names { items.append(try await context.client.get(type, name)) }
             guard !items.isEmpty else { return }
             objects += items
-            tables.append(self.table(items, prefix: "\(type.shortName)/", in: context))
+            tables.append(self.table(items, prefix: kinds.count > 1 ? "\(type.shortName)/" : "", in: context))
         }
-        for kind in kinds { try await add(kind.type) }
+        for kind in kinds { try await add(kind.type, kind) }
         switch self.output {
         case .json: context.write(Codec.listText(objects))
         case .yaml: context.write(objects.map { $0.yaml() }.joined(separator: "---\n"))
@@ -225,7 +253,8 @@ private struct Watching {
             let terminal = Terminal.standardOutput()
             let objects = known.sorted { $0.key < $1.key }.map(\.value)
             let table = Object.table(objects, now: self.context.now, wide: self.command.output == .wide)
-            return self.context.write(screen.redraw(table.lines(style: terminal.style, width: terminal.width)))
+            let draw = self.context.draw ?? self.context.write
+            return draw(screen.redraw(table.lines(style: terminal.style, width: terminal.width)))
         }
         // Whatever is written from here on must not be drawn over later.
         screen = Screen()

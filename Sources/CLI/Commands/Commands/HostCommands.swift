@@ -74,20 +74,20 @@ struct Drain: ControllerCommand {
 
             Examples:
               quorate drain b
-              quorate drain b --timeout 1800
+              quorate drain b --timeout 30m
             """)
 
     @Argument(help: "The machine's name.", completion: .names(.hosts))
     var name: String
 
-    @Option(name: .long, help: ArgumentHelp("How long to wait; 0 not at all.", valueName: "seconds"))
-    var timeout = 600
+    @Option(name: .long, help: ArgumentHelp("How long to wait, such as 90s or 10m. 0 does not wait.", valueName: "time"))
+    var timeout = Timeout(seconds: 600)
 
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
         var host = try await context.client.patch(EtcdHost.self, self.name, #"{"spec":{"unschedulable":true,"drain":true}}"#)
-        let deadline = context.clock.uptime() + .seconds(self.timeout)
+        let deadline = context.clock.uptime() + self.timeout.duration
         var last = -1
         while true {
             // The count is up to a second old.
@@ -98,7 +98,7 @@ struct Drain: ControllerCommand {
             try await context.clock.sleep(for: .seconds(1))
             host = try await context.client.get(EtcdHost.self, self.name)
         }
-        guard self.timeout > 0 else { return context.print("\(host.reference) is being drained") }
+        guard self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
         throw CommandError(
             .failed, "\(self.name) still has \(Human.count(last, "member")); what they wait for:  quorate describe ec NAME")
     }

@@ -30,7 +30,7 @@ struct Scale: ControllerCommand {
         name: .long,
         help: ArgumentHelp("How long to wait for the cluster to have that many members, such as 10m.", valueName: "time")
     )
-    var timeout: TimeSpan?
+    var timeout: Timeout?
 
     @OptionGroup var server: ServerOptions
 
@@ -55,7 +55,7 @@ struct Scale: ControllerCommand {
         try await self.awaitSize(of: cluster, for: timeout, in: context)
     }
 
-    private func awaitSize(of changed: EtcdCluster, for timeout: TimeSpan, in context: Context) async throws {
+    private func awaitSize(of changed: EtcdCluster, for timeout: Timeout, in context: Context) async throws {
         let deadline = context.clock.uptime() + timeout.duration
         var progress = Progress(context: context, title: changed.reference)
         var cluster = changed

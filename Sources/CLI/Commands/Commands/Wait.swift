@@ -44,7 +44,7 @@ struct Wait: ControllerCommand {
     var goal: Goal
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 5m.", valueName: "time"))
-    var timeout = TimeSpan(seconds: 30)
+    var timeout = Timeout(seconds: 30)
 
     @OptionGroup var server: ServerOptions
 

@@ -428,7 +428,7 @@ private final class LiveScreen: Sendable {
                 let lines = LiveTable.lines(
                     clusters, now: self.clock.now(), style: terminal.style, width: terminal.width, height: terminal.height)
                 // It may have been put into the background while it asked.
-                if Terminal.isInForeground() { Terminal.write(self.screen.withLock { $0.redraw(lines) }, to: STDOUT_FILENO) }
+                if Terminal.isInForeground() { Terminal.draw(self.screen.withLock { $0.redraw(lines) }, to: STDOUT_FILENO) }
             } else {
                 self.screen.withLock { $0 = Screen() }
             }

@@ -38,9 +38,7 @@ public struct ClusterPlans: Sendable {
             cluster.metadata.annotations[SpecFileNote.annotation] = nil
         }
         var input = try await self.input(for: cluster)
-        if DecisionBuilder(input).changesEngine {
-            input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
-        }
+        input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
         var plan = Planner.plan(input)
         if dropsAuth {
             plan.summary +=

@@ -28,6 +28,8 @@ extension ModelCluster {
         let survivor = question.survivors.isEmpty ? nil : self.agreement(question.clusterID)
         if let agreement = self.agreement(aside: question.aside) {
             (resolved.revision, resolved.sources) = (agreement.revision, question.aside)
+        } else if self.trustsSources, let from = question.from, !self.snapshots.contains(where: { $0.uri == from }) {
+            resolved.revision = 1
         } else {
             let snapshots = question.from.map { from in self.snapshots.filter { $0.uri == from } } ?? question.snapshots
             let damaged = Dictionary(uniqueKeysWithValues: self.damagedSnapshots.map { ($0, "a bit is wrong") })

@@ -96,6 +96,8 @@ public struct ModelCluster: Sendable, Hashable {
     public var verificationBlocker: String?
     /// Whether the database that was built for a restore is gone when the restore needs it.
     public var losesStagedData = false
+    /// Whether a restore source outside the model is assumed to be readable, as a plan does.
+    var trustsSources = false
     public var authorities: [AuthorityStatus] = []
     /// Why the password of root that the spec names cannot be used.
     public var passwordFailure: String?

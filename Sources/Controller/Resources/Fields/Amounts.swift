@@ -85,7 +85,7 @@ extension Format where Value == Int64 {
         return Format(schema: schema) { node, reading in
             do throws(AmountError) {
                 let value: Int64
-                if let number = node.int, let exact = Int64(exactly: number) {
+                if let number = node.wholeNumber, let exact = Int64(exactly: number) {
                     value = exact
                 } else if let text = node.string {
                     value = try parseQuantity(text)

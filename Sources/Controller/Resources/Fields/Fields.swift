@@ -125,6 +125,16 @@ package struct Fields {
         self.field(name, &value, format, note)
     }
 
+    /// Fields that Kubernetes has and Quorate does not use. In a user's file they are ignored with a warning.
+    mutating func ignored(_ names: String...) {
+        guard case .reading(let mapping, _) = self.work, self.reading.origin == .file else { return }
+        for name in names {
+            guard let mark = mapping.keyMark(name) else { continue }
+            self.known.append(name)
+            self.reading.descend(name) { $0.warn(mark, "has no effect outside Kubernetes; ignored") }
+        }
+    }
+
     /// A field that must say one thing, such as `kind`.
     mutating func constant(_ name: String, _ text: String) {
         var value = text
@@ -191,8 +201,12 @@ package struct Fields {
             return nil
         }
         if node.isNull {
-            if self.reading.origin == .stored, need == .optional { return nil }
-            self.reading.fail(node.mark, "is empty: give a value, or remove the line")
+            // Templates leave empty lists and maps. Elsewhere an empty field is probably a mistake: `tls:` would mean no TLS.
+            let schema = format.schema(false)
+            let isCollection = schema["type"] == "array" || schema["type"] == "object" && schema["properties"] == nil
+            if need == .optional, self.reading.origin == .stored || isCollection { return nil }
+            let value = schema["properties"] != nil && schema["required"] == nil ? "write {} for the defaults" : "give a value"
+            self.reading.fail(node.mark, "is empty: \(value), or remove the line")
             self.failed.insert(name)
             return nil
         }

@@ -80,7 +80,13 @@ extension Format where Value: Fielded {
             var blank = Value.blank
             return Fields.describe(withDefaults: withDefaults) { blank.fields(&$0) }
         }) { node, reading in
-            guard let mapping = node.mapping else { return reading.refuse(node, "must be a mapping") }
+            guard let mapping = node.mapping else {
+                guard let isOn = node.yaml11Bool, let name = reading.path.last else {
+                    return reading.refuse(node, "must be a mapping")
+                }
+                let remedy = isOn ? "write \(name): {} to enable it with the defaults" : "remove the line to disable it"
+                return reading.refuse(node, "must be a mapping; \(remedy)")
+            }
             var value = Value.blank
             Fields.read(mapping, node.mark, &reading) { value.fields(&$0) }
             return value
@@ -112,7 +118,7 @@ extension Format where Value == String {
 extension Format where Value == Bool {
     static var bool: Format {
         Format(schema: ["type": "boolean"]) { node, reading in
-            if let value = node.bool { return value }
+            if let value = node.yaml11Bool { return value }
             return reading.refuse(node, "must be true or false")
         } write: {
             .bool($0)
@@ -133,7 +139,7 @@ extension Format where Value: FixedWidthInteger {
             : range.lowerBound > 0 || !Value.isSigned || range.lowerBound == 0
                 ? "\(range.lowerBound) or more" : "a 64-bit number"
         return Format(schema: schema) { node, reading in
-            guard let wide = node.int else { return reading.refuse(node, "must be a whole number, \(limits)") }
+            guard let wide = node.wholeNumber else { return reading.refuse(node, "must be a whole number, \(limits)") }
             guard let value = Value(exactly: wide), range.contains(value) else {
                 return reading.refuse(node, "must be \(limits)")
             }

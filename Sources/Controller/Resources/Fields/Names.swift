@@ -18,14 +18,32 @@ extension Format where Value == String {
         }
     }
 
-    /// A path of this machine; what it leads to is not looked at.
-    static var path: Format {
-        .text(schema: ["minLength": 1]) { text in
+    /// A local path. The file system is not consulted.
+    static var path: Format { .path(expandsHome: false) }
+
+    /// - Parameter expandsHome: Whether the code that opens the path replaces `~/` with the home directory.
+    static func path(expandsHome: Bool) -> Format {
+        let plain = Format.text(schema: ["minLength": 1]) { text in
             if text.isEmpty { return "must not be empty" }
             if text.utf8.count > 4096 { return "must be at most 4096 bytes" }
             return text.unicodeScalars.contains { $0.value < 0x20 || $0.value == 0x7F }
                 ? "must not have control characters" : nil
         }
+        return Format(
+            schema: plain.schema(false),
+            read: { node, reading in
+                guard let text = plain.read(node, &reading) else { return nil }
+                // These are warnings, since existing clusters may keep data under such a name.
+                if text.contains("://") {
+                    let remedy = reading.path.contains("store") ? "; for a bucket, use spec.backup.store.s3" : ""
+                    reading.warn(node.mark, "\(node.shown): looks like a URL, but is used as a local path\(remedy)")
+                } else if text.hasPrefix("$") || text.hasPrefix("~") && !(expandsHome && text.hasPrefix("~/")) {
+                    let name = quoted(String(text.prefix { $0 != "/" }))
+                    reading.warn(
+                        node.mark, "\(node.shown): \(name) is not expanded, and is used as a name; write an absolute path")
+                }
+                return text
+            }, write: plain.write)
     }
 
     /// An IP address or a host name that members can be reached by.

@@ -49,7 +49,7 @@ struct Reading {
 
     private var joinedPath: String {
         self.path.reduce(into: "") { path, step in
-            path += path.isEmpty || step.hasPrefix("[") ? step : ".\(step)"
+            path += (path.isEmpty || step.hasPrefix("[") ? "" : ".") + pathComponent(step)
         }
     }
 }

@@ -32,6 +32,7 @@ extension ObjectMeta: Fielded {
         list.observed(
             "managedFields", &self.managedFields, .list(of: .anyObject),
             "Who applied which fields; begins with the first server-side apply.", isOmitted: self.managedFields.isEmpty)
+        list.ignored("ownerReferences", "generateName", "selfLink", "deletionGracePeriodSeconds")
     }
 }
 

@@ -11,7 +11,7 @@ extension S3StoreSpec: Fielded {
             "What the names of the cluster's files begin with; NAMESPACE/NAME of the cluster when left out.")
         list.field("region", &self.region, .region, "The bucket's region; the store is asked when left out.")
         list.field(
-            "credentialsFile", &self.credentialsFile, .path,
+            "credentialsFile", &self.credentialsFile, .path(expandsHome: true),
             "Keys, as in ~/.aws/credentials; those of the controller's environment when left out.")
         list.field(
             "credentialsSecret", &self.credentialsSecret, .object,
@@ -24,7 +24,8 @@ extension S3StoreSpec: Fielded {
             "addressing", &self.addressing, .choice,
             "Where requests name the bucket: Path or Host; Host for AWS and Path for others when left out.")
         list.field(
-            "caFile", &self.caFile, .path, "Authorities to trust, as PEM; those of the machine when left out.")
+            "caFile", &self.caFile, .path(expandsHome: true),
+            "Authorities to trust, as PEM; those of the machine when left out.")
         list.rule("endpoint", "bucket", message: self.bucketInEndpoint)
         list.warning(
             "caFile",

@@ -114,7 +114,7 @@ struct MemberReading {
     }
 
     mutating func add(file: String, _ bytes: [UInt8]) {
-        for document in Node.read(yaml: bytes) {
+        for document in Node.read(yaml: bytes, duplicateKeys: .keepLast) {
             for error in document.errors { self.problems.append("\(file):\(error)") }
             guard let root = document.root, !root.isNull else { continue }
             guard case .mapping(let mapping) = root.value else {
@@ -127,7 +127,7 @@ struct MemberReading {
 
     private mutating func add(_ mapping: Mapping, of file: String, section: String?) {
         for entry in mapping.entries {
-            let place = "\(file):\(entry.value.mark.line):\(entry.value.mark.column): \(entry.key)"
+            let place = "\(file):\(entry.value.mark.line):\(entry.value.mark.column): \(pathComponent(entry.key))"
             // A setting without a value is as if it were not there.
             if entry.value.isNull { continue }
             // etcd's reader does not tell capitals apart.
@@ -146,6 +146,7 @@ struct MemberReading {
             }
             let value = entry.value
             var text = setting.isDuration ? value.durationText : value.settingText
+            if setting.isBool, let isOn = value.yaml11Bool { text = String(isOn) }
             // Of what is not used no value is wrong.
             if case .used = setting.support {} else { text = text ?? "{…}" }
             if let text {
@@ -226,7 +227,7 @@ extension Node {
         switch self.value {
         case .string(let text): text
         case .int(let number): String(number)
-        case .float(let number): String(number)
+        case .float(let number): self.wholeNumber.map { String($0) } ?? String(number)
         case .bool(let value): value ? "true" : "false"
         case .null: ""
         case .sequence(let nodes):
@@ -237,7 +238,7 @@ extension Node {
 
     /// etcd's file has durations in nanoseconds.
     fileprivate var durationText: String? {
-        guard case .int(let nanoseconds) = self.value else { return self.settingText }
+        guard let nanoseconds = self.wholeNumber else { return self.settingText }
         return "\(nanoseconds)ns"
     }
 }
