@@ -1,11 +1,11 @@
 # Replaces an etcd StatefulSet with the operator's pods, one member at a time and without downtime.
 #
 # See docs/adopting.md for creating the Secrets. Each needs an annotation that lets this cluster use it:
-#   kubectl -n shop annotate secret etcd-client etcd-ca etcd-root quorate.dev/adopted-by=orders
+#   kubectl -n shop annotate secret etcd-client etcd-ca etcd-root quorate.dev/adopted-by=carts
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: orders                       # must differ from the names of the StatefulSet and its Services
+  name: carts                        # must differ from the names of the StatefulSet and its Services
   namespace: shop                    # the StatefulSet's namespace
 spec:
   replicas: 3

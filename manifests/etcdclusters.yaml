@@ -1,4 +1,4 @@
-# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.
+# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -50,7 +50,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: "An etcd cluster: what its owner wants, and what the controller last saw."
+        description: "An etcd cluster: its desired and its observed state."
         type: object
         required:
         - spec
@@ -69,7 +69,7 @@ spec:
                 format: int64
                 minimum: 1
                 maximum: 9
-                description: How many members the cluster is to have; an odd number tolerates the most failures.
+                description: The number of members. An odd number gives the best fault tolerance.
                 default: 3
               engine:
                 type: object
@@ -79,17 +79,17 @@ spec:
                     enum:
                     - Native
                     - Etcd
-                    description: "Which engine members run: Native, which is quorate itself, or Etcd. When left out: Native for a new cluster; an existing one keeps its engine."
+                    description: "Native, which is Quorate's own implementation, or Etcd. The default is Native for a new cluster; an existing cluster keeps its engine."
                   version:
                     type: string
                     pattern: "^3[.][4-7]([.][0-9]{1,5})?$"
-                    description: "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 to 3.7."
+                    description: "The etcd version: 3.4 to 3.7, optionally with a patch number. The native engine supports 3.5 to 3.7."
                     default: "3.5"
                   binaryDirectory:
                     type: string
                     minLength: 1
-                    description: "Where the engine's program is looked for first: etcd or quorate."
-                description: The programs that members run.
+                    description: "The directory to search first for the engine's binary, etcd or quorate."
+                description: The etcd implementation that members run.
               runtime:
                 type: object
                 properties:
@@ -104,8 +104,8 @@ spec:
                       dataDirectory:
                         type: string
                         minLength: 1
-                        description: Where members keep their data; ./data/NAME when left out.
-                    description: "Members are processes of the controller's machine."
+                        description: "The directory for the members' data. The default is ./data/NAME."
+                    description: "Run members as processes on the controller's host."
                   hosts:
                     type: object
                     properties:
@@ -113,12 +113,12 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: Which machines; all that joined when left out.
+                        description: The names of the hosts to use. The default is all joined hosts.
                       spreadBy:
                         type: string
-                        description: The label of machines whose values members are spread over, so that no zone has a majority where that can be avoided.
+                        description: The host label to spread members over, so that no zone has a majority if that can be avoided.
                         default: zone
-                    description: "Members are on machines that joined with quorate agent, one on each; {} for any."
+                    description: "Run members on hosts that joined with quorate agent, one on each. {} selects all hosts."
                   kubernetes:
                     type: object
                     properties:
@@ -127,47 +127,47 @@ spec:
                         minLength: 1
                         maxLength: 1024
                         pattern: "^[^ \\t\\n]+$"
-                        description: "What pods run: an image with quorate, and with etcd where engine.type is Etcd; the controller's own when left out."
+                        description: "The members' image. It must contain quorate, and etcd if engine.type is Etcd. The default is the operator's image."
                       imagePullPolicy:
                         type: string
                         enum:
                         - Always
                         - IfNotPresent
                         - Never
-                        description: Always, IfNotPresent or Never, as of any pod.
+                        description: Always, IfNotPresent or Never.
                       storage:
                         type: object
                         properties:
                           size:
                             x-kubernetes-int-or-string: true
                             pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                            description: "How much a member's volume holds: its database, a copy of it while it is defragmented, and the log. It can grow."
+                            description: "The size of a member's volume. It holds the database, a copy of it during defragmentation, and the WAL. It can only grow."
                             default: 10Gi
                           class:
                             type: string
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
-                            description: The storage class of claims; the default one when left out.
-                        description: The volume that each member has, by a claim of its own.
+                            description: The StorageClass of the PVCs. If omitted, the default class is used.
+                        description: "Each member's PersistentVolumeClaim (PVC)."
                       resources:
                         type: object
-                        description: "Processor and memory that a member's container asks for, and may take at most."
+                        description: "CPU and memory requests and limits of a member's container."
                         properties:
                           requests:
                             type: object
-                            description: "What a node must have left for a member to run there: {cpu: 500m, memory: 1Gi}."
+                            description: "The resources that a node must have available for a member, such as {cpu: 500m, memory: 1Gi}."
                             additionalProperties:
                               x-kubernetes-int-or-string: true
                               pattern: "^[0-9]+([.][0-9]+)?(n|u|m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei|[eE][0-9]{1,2})?$"
                           limits:
                             type: object
-                            description: What a member may take at most. One that passes its memory is killed.
+                            description: The most that a member may use. A member that exceeds its memory limit is killed.
                             additionalProperties:
                               x-kubernetes-int-or-string: true
                               pattern: "^[0-9]+([.][0-9]+)?(n|u|m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei|[eE][0-9]{1,2})?$"
                       affinity:
                         type: object
-                        description: Rules for the nodes and pods near which members run, in place of the one that prefers nodes without a member.
+                        description: "Affinity rules of the members' pods. Replaces the default, which prefers nodes without a member."
                         properties:
                           nodeAffinity:
                             type: object
@@ -181,17 +181,17 @@ spec:
                                 properties:
                                   nodeSelectorTerms:
                                     type: array
-                                    description: Terms of which a node must fit one.
+                                    description: Terms of which a node must match one.
                                     items:
                                       type: object
-                                      description: Conditions that a node must all fit.
+                                      description: Requirements that a node must all match.
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: "Conditions on the node's labels."
+                                          description: "Requirements for the node's labels."
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -217,10 +217,10 @@ spec:
                                                   description: A value.
                                         matchFields:
                                           type: array
-                                          description: "Conditions on the node's fields, such as metadata.name."
+                                          description: "Requirements for the node's fields, such as metadata.name."
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -246,7 +246,7 @@ spec:
                                                   description: A value.
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 type: array
-                                description: What a node should have; others are taken too where none has it.
+                                description: Preferences for the nodes that members run on.
                                 items:
                                   type: object
                                   description: One preference.
@@ -257,19 +257,19 @@ spec:
                                     weight:
                                       type: integer
                                       format: int64
-                                      description: How much this preference counts beside others, 1 to 100.
+                                      description: The weight of this preference, from 1 to 100.
                                       minimum: 1
                                       maximum: 100
                                     preference:
                                       type: object
-                                      description: Conditions that a node must all fit.
+                                      description: Requirements that a node must all match.
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: "Conditions on the node's labels."
+                                          description: "Requirements for the node's labels."
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -295,10 +295,10 @@ spec:
                                                   description: A value.
                                         matchFields:
                                           type: array
-                                          description: "Conditions on the node's fields, such as metadata.name."
+                                          description: "Requirements for the node's fields, such as metadata.name."
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -328,29 +328,29 @@ spec:
                             properties:
                               requiredDuringSchedulingIgnoredDuringExecution:
                                 type: array
-                                description: "Rules that must be kept: a member waits until they can be."
+                                description: Required rules. A pod stays pending until they can be met.
                                 items:
                                   type: object
-                                  description: The pods that are meant, and how near.
+                                  description: The pods that the rule refers to, and the topology domain.
                                   required:
                                   - topologyKey
                                   properties:
                                     labelSelector:
                                       type: object
-                                      description: "Which pods are meant; {matchLabels: {quorate.dev/cluster: NAME}} for the members."
+                                      description: "The pods that the rule refers to. For the members, use {matchLabels: {quorate.dev/cluster: NAME}}."
                                       properties:
                                         matchLabels:
                                           type: object
-                                          description: Labels that must all be there, with these values.
+                                          description: Labels that must all be present, with these values.
                                           additionalProperties:
                                             type: string
                                             description: The value.
                                         matchExpressions:
                                           type: array
-                                          description: Conditions on labels that must all fit.
+                                          description: Label requirements that must all match.
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -374,29 +374,29 @@ spec:
                                                   description: A value.
                                     topologyKey:
                                       type: string
-                                      description: "The label of nodes that names the place: kubernetes.io/hostname."
+                                      description: The node label that defines the topology domain, such as kubernetes.io/hostname.
                                     namespaces:
                                       type: array
-                                      description: "The namespaces of those pods; the cluster's own when left out."
+                                      description: "The namespaces of those pods. The default is the cluster's namespace."
                                       items:
                                         type: string
                                         description: A namespace.
                                     namespaceSelector:
                                       type: object
-                                      description: The labels of further namespaces in which those pods may be.
+                                      description: Selects additional namespaces by their labels.
                                       properties:
                                         matchLabels:
                                           type: object
-                                          description: Labels that must all be there, with these values.
+                                          description: Labels that must all be present, with these values.
                                           additionalProperties:
                                             type: string
                                             description: The value.
                                         matchExpressions:
                                           type: array
-                                          description: Conditions on labels that must all fit.
+                                          description: Label requirements that must all match.
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -432,7 +432,7 @@ spec:
                                         description: A label.
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 type: array
-                                description: Rules that are kept where that is possible.
+                                description: Preferred rules, which are met if possible.
                                 items:
                                   type: object
                                   description: One preference.
@@ -443,31 +443,31 @@ spec:
                                     weight:
                                       type: integer
                                       format: int64
-                                      description: How much this preference counts beside others, 1 to 100.
+                                      description: The weight of this preference, from 1 to 100.
                                       minimum: 1
                                       maximum: 100
                                     podAffinityTerm:
                                       type: object
-                                      description: The pods that are meant, and how near.
+                                      description: The pods that the rule refers to, and the topology domain.
                                       required:
                                       - topologyKey
                                       properties:
                                         labelSelector:
                                           type: object
-                                          description: "Which pods are meant; {matchLabels: {quorate.dev/cluster: NAME}} for the members."
+                                          description: "The pods that the rule refers to. For the members, use {matchLabels: {quorate.dev/cluster: NAME}}."
                                           properties:
                                             matchLabels:
                                               type: object
-                                              description: Labels that must all be there, with these values.
+                                              description: Labels that must all be present, with these values.
                                               additionalProperties:
                                                 type: string
                                                 description: The value.
                                             matchExpressions:
                                               type: array
-                                              description: Conditions on labels that must all fit.
+                                              description: Label requirements that must all match.
                                               items:
                                                 type: object
-                                                description: One condition.
+                                                description: One requirement.
                                                 required:
                                                 - key
                                                 - operator
@@ -491,29 +491,29 @@ spec:
                                                       description: A value.
                                         topologyKey:
                                           type: string
-                                          description: "The label of nodes that names the place: kubernetes.io/hostname."
+                                          description: The node label that defines the topology domain, such as kubernetes.io/hostname.
                                         namespaces:
                                           type: array
-                                          description: "The namespaces of those pods; the cluster's own when left out."
+                                          description: "The namespaces of those pods. The default is the cluster's namespace."
                                           items:
                                             type: string
                                             description: A namespace.
                                         namespaceSelector:
                                           type: object
-                                          description: The labels of further namespaces in which those pods may be.
+                                          description: Selects additional namespaces by their labels.
                                           properties:
                                             matchLabels:
                                               type: object
-                                              description: Labels that must all be there, with these values.
+                                              description: Labels that must all be present, with these values.
                                               additionalProperties:
                                                 type: string
                                                 description: The value.
                                             matchExpressions:
                                               type: array
-                                              description: Conditions on labels that must all fit.
+                                              description: Label requirements that must all match.
                                               items:
                                                 type: object
-                                                description: One condition.
+                                                description: One requirement.
                                                 required:
                                                 - key
                                                 - operator
@@ -553,29 +553,29 @@ spec:
                             properties:
                               requiredDuringSchedulingIgnoredDuringExecution:
                                 type: array
-                                description: "Rules that must be kept: a member waits until they can be."
+                                description: Required rules. A pod stays pending until they can be met.
                                 items:
                                   type: object
-                                  description: The pods that are meant, and how near.
+                                  description: The pods that the rule refers to, and the topology domain.
                                   required:
                                   - topologyKey
                                   properties:
                                     labelSelector:
                                       type: object
-                                      description: "Which pods are meant; {matchLabels: {quorate.dev/cluster: NAME}} for the members."
+                                      description: "The pods that the rule refers to. For the members, use {matchLabels: {quorate.dev/cluster: NAME}}."
                                       properties:
                                         matchLabels:
                                           type: object
-                                          description: Labels that must all be there, with these values.
+                                          description: Labels that must all be present, with these values.
                                           additionalProperties:
                                             type: string
                                             description: The value.
                                         matchExpressions:
                                           type: array
-                                          description: Conditions on labels that must all fit.
+                                          description: Label requirements that must all match.
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -599,29 +599,29 @@ spec:
                                                   description: A value.
                                     topologyKey:
                                       type: string
-                                      description: "The label of nodes that names the place: kubernetes.io/hostname."
+                                      description: The node label that defines the topology domain, such as kubernetes.io/hostname.
                                     namespaces:
                                       type: array
-                                      description: "The namespaces of those pods; the cluster's own when left out."
+                                      description: "The namespaces of those pods. The default is the cluster's namespace."
                                       items:
                                         type: string
                                         description: A namespace.
                                     namespaceSelector:
                                       type: object
-                                      description: The labels of further namespaces in which those pods may be.
+                                      description: Selects additional namespaces by their labels.
                                       properties:
                                         matchLabels:
                                           type: object
-                                          description: Labels that must all be there, with these values.
+                                          description: Labels that must all be present, with these values.
                                           additionalProperties:
                                             type: string
                                             description: The value.
                                         matchExpressions:
                                           type: array
-                                          description: Conditions on labels that must all fit.
+                                          description: Label requirements that must all match.
                                           items:
                                             type: object
-                                            description: One condition.
+                                            description: One requirement.
                                             required:
                                             - key
                                             - operator
@@ -657,7 +657,7 @@ spec:
                                         description: A label.
                               preferredDuringSchedulingIgnoredDuringExecution:
                                 type: array
-                                description: Rules that are kept where that is possible.
+                                description: Preferred rules, which are met if possible.
                                 items:
                                   type: object
                                   description: One preference.
@@ -668,31 +668,31 @@ spec:
                                     weight:
                                       type: integer
                                       format: int64
-                                      description: How much this preference counts beside others, 1 to 100.
+                                      description: The weight of this preference, from 1 to 100.
                                       minimum: 1
                                       maximum: 100
                                     podAffinityTerm:
                                       type: object
-                                      description: The pods that are meant, and how near.
+                                      description: The pods that the rule refers to, and the topology domain.
                                       required:
                                       - topologyKey
                                       properties:
                                         labelSelector:
                                           type: object
-                                          description: "Which pods are meant; {matchLabels: {quorate.dev/cluster: NAME}} for the members."
+                                          description: "The pods that the rule refers to. For the members, use {matchLabels: {quorate.dev/cluster: NAME}}."
                                           properties:
                                             matchLabels:
                                               type: object
-                                              description: Labels that must all be there, with these values.
+                                              description: Labels that must all be present, with these values.
                                               additionalProperties:
                                                 type: string
                                                 description: The value.
                                             matchExpressions:
                                               type: array
-                                              description: Conditions on labels that must all fit.
+                                              description: Label requirements that must all match.
                                               items:
                                                 type: object
-                                                description: One condition.
+                                                description: One requirement.
                                                 required:
                                                 - key
                                                 - operator
@@ -716,29 +716,29 @@ spec:
                                                       description: A value.
                                         topologyKey:
                                           type: string
-                                          description: "The label of nodes that names the place: kubernetes.io/hostname."
+                                          description: The node label that defines the topology domain, such as kubernetes.io/hostname.
                                         namespaces:
                                           type: array
-                                          description: "The namespaces of those pods; the cluster's own when left out."
+                                          description: "The namespaces of those pods. The default is the cluster's namespace."
                                           items:
                                             type: string
                                             description: A namespace.
                                         namespaceSelector:
                                           type: object
-                                          description: The labels of further namespaces in which those pods may be.
+                                          description: Selects additional namespaces by their labels.
                                           properties:
                                             matchLabels:
                                               type: object
-                                              description: Labels that must all be there, with these values.
+                                              description: Labels that must all be present, with these values.
                                               additionalProperties:
                                                 type: string
                                                 description: The value.
                                             matchExpressions:
                                               type: array
-                                              description: Conditions on labels that must all fit.
+                                              description: Label requirements that must all match.
                                               items:
                                                 type: object
-                                                description: One condition.
+                                                description: One requirement.
                                                 required:
                                                 - key
                                                 - operator
@@ -774,10 +774,10 @@ spec:
                                             description: A label.
                       topologySpreadConstraints:
                         type: array
-                        description: How members are spread over zones, nodes and so on, in place of the rule that prefers other zones.
+                        description: How to spread members over zones or nodes. Replaces the default, which prefers different zones.
                         items:
                           type: object
-                          description: One rule.
+                          description: One constraint.
                           required:
                           - maxSkew
                           - topologyKey
@@ -786,34 +786,34 @@ spec:
                             maxSkew:
                               type: integer
                               format: int64
-                              description: How many more members one place may have than another.
+                              description: The largest allowed difference in members between two topology domains.
                               minimum: 1
                               maximum: 9
                             topologyKey:
                               type: string
-                              description: "The label of nodes that names the place: topology.kubernetes.io/zone."
+                              description: The node label that defines the topology domain, such as topology.kubernetes.io/zone.
                             whenUnsatisfiable:
                               type: string
-                              description: DoNotSchedule lets a member wait; ScheduleAnyway only prefers.
+                              description: DoNotSchedule leaves a pod pending; ScheduleAnyway is only a preference.
                               enum:
                               - DoNotSchedule
                               - ScheduleAnyway
                             labelSelector:
                               type: object
-                              description: "Which pods are counted; {matchLabels: {quorate.dev/cluster: NAME}} for the members."
+                              description: "The pods to count. For the members, use {matchLabels: {quorate.dev/cluster: NAME}}."
                               properties:
                                 matchLabels:
                                   type: object
-                                  description: Labels that must all be there, with these values.
+                                  description: Labels that must all be present, with these values.
                                   additionalProperties:
                                     type: string
                                     description: The value.
                                 matchExpressions:
                                   type: array
-                                  description: Conditions on labels that must all fit.
+                                  description: Label requirements that must all match.
                                   items:
                                     type: object
-                                    description: One condition.
+                                    description: One requirement.
                                     required:
                                     - key
                                     - operator
@@ -844,7 +844,7 @@ spec:
                             minDomains:
                               type: integer
                               format: int64
-                              description: How many places there must be to spread over.
+                              description: The minimum number of topology domains.
                               minimum: 1
                               maximum: 1000
                             nodeAffinityPolicy:
@@ -865,14 +865,14 @@ spec:
                         - whenUnsatisfiable
                       tolerations:
                         type: array
-                        description: Taints of nodes on which members may run all the same.
+                        description: "Tolerations of the members' pods."
                         items:
                           type: object
-                          description: One taint.
+                          description: One toleration.
                           properties:
                             key:
                               type: string
-                              description: "The taint's key; all taints when left out."
+                              description: "The taint's key. If omitted, all taints match."
                             operator:
                               type: string
                               description: Equal, which compares the value, or Exists.
@@ -884,7 +884,7 @@ spec:
                               description: "The taint's value, which operator Equal compares."
                             effect:
                               type: string
-                              description: "The taint's effect; all effects when left out."
+                              description: "The taint's effect. If omitted, all effects match."
                               enum:
                               - NoSchedule
                               - PreferNoSchedule
@@ -892,7 +892,7 @@ spec:
                             tolerationSeconds:
                               type: integer
                               format: int64
-                              description: For how many seconds a member stays on a node with a NoExecute taint.
+                              description: How many seconds a member stays on a node with a NoExecute taint.
                               minimum: 0
                       nodeSelector:
                         type: object
@@ -901,10 +901,10 @@ spec:
                         description: Labels that a node must have for members to run there.
                       imagePullSecrets:
                         type: array
-                        description: "Secrets of the cluster's namespace with which its image is pulled."
+                        description: "Secrets in the cluster's namespace for pulling the image."
                         items:
                           type: object
-                          description: One of them.
+                          description: One Secret.
                           required:
                           - name
                           properties:
@@ -954,7 +954,7 @@ spec:
                             - Always
                           supplementalGroups:
                             type: array
-                            description: Further groups of the container.
+                            description: Additional groups of the container.
                             items:
                               type: integer
                               format: int64
@@ -981,12 +981,12 @@ spec:
                         type: object
                         additionalProperties:
                           type: string
-                        description: "Labels of pods, beside the controller's own."
+                        description: "Additional labels for the members' pods."
                       annotations:
                         type: object
                         additionalProperties:
                           type: string
-                        description: "Annotations of pods, beside the controller's own."
+                        description: "Additional annotations for the members' pods."
                       clientService:
                         type: object
                         properties:
@@ -996,15 +996,15 @@ spec:
                             - ClusterIP
                             - NodePort
                             - LoadBalancer
-                            description: ClusterIP, or NodePort or LoadBalancer for clients outside of Kubernetes.
+                            description: ClusterIP, or NodePort or LoadBalancer for clients outside Kubernetes.
                             default: ClusterIP
                           annotations:
                             type: object
                             additionalProperties:
                               type: string
-                            description: Annotations of the service, such as those that load balancers want.
-                        description: The service NAME-client, by which clients reach members.
-                    description: "Members are in pods, one in each; {} for all defaults."
+                            description: Annotations for the Service, such as those for load balancers.
+                        description: The Service NAME-client, through which clients reach the members.
+                    description: "Run each member in a pod. {} uses the defaults."
                   ports:
                     type: object
                     properties:
@@ -1013,17 +1013,17 @@ spec:
                         format: int64
                         minimum: 1
                         maximum: 64000
-                        description: The port for clients; each further member on the same host adds 100.
+                        description: The client port; each further member on the same host adds 100.
                         default: 2379
                       peer:
                         type: integer
                         format: int64
                         minimum: 1
                         maximum: 64000
-                        description: The port for other members; each further member on the same host adds 100.
+                        description: The peer port; each further member on the same host adds 100.
                         default: 2380
-                    description: "The members' ports; {} for 2379 and 2380, and any free ones when left out."
-                description: "Where members run: in pods, on machines with agents, or as processes of the controller's machine."
+                    description: "The members' ports. {} means 2379 and 2380; if omitted, free ports are chosen."
+                description: "Where members run: in pods, on hosts with agents, or as processes on the controller's host."
                 default:
                   kubernetes: {}
                 oneOf:
@@ -1037,65 +1037,65 @@ spec:
                   quota:
                     x-kubernetes-int-or-string: true
                     pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                    description: "Largest size of a member's database."
+                    description: "The maximum size of a member's database."
                     default: 2Gi
-                description: How much data each member may store.
+                description: Storage limits of each member.
               options:
                 type: object
                 properties:
                   heartbeatInterval:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: How often the leader tells its followers that it is there.
+                    description: How often the leader sends heartbeats.
                     default: 100ms
                   electionTimeout:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: How long a follower waits for the leader before it stands for election.
+                    description: How long a follower waits for a heartbeat before it starts an election.
                     default: 1s
                   snapshotCount:
                     type: integer
                     format: int64
                     minimum: 1
                     maximum: 1000000000
-                    description: Applied log entries after which etcd writes a snapshot of its own.
+                    description: The number of applied entries after which a member takes a Raft snapshot.
                     default: 10000
                   maxRequestBytes:
                     x-kubernetes-int-or-string: true
                     pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                    description: The largest request; 1536Ki when left out.
+                    description: The maximum size of a request. The default is 1536Ki.
                   maxTxnOps:
                     type: integer
                     format: int64
                     minimum: 1
                     maximum: 1000000
-                    description: The most operations in a transaction; 128 when left out.
+                    description: The maximum number of operations in a transaction. The default is 128.
                   watchProgressNotifyInterval:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: How often idle watches get a progress notification, if they ask for it; 10m when left out.
+                    description: How often idle watches get a progress notification, if they ask for it. The default is 10m.
                   extraArgs:
                     type: array
                     items:
                       type: string
-                    description: Further flags of etcd, each as --name or --name=value.
-                description: Options of etcd itself; each is applied by a rolling restart.
+                    description: Additional etcd flags, each as --name or --name=value.
+                description: etcd options. A change causes a rolling restart.
               tls:
                 type: object
                 properties:
                   allowClearText:
                     type: boolean
-                    description: "While true, clients may also come without TLS, on the same port: for as long as they are moving to TLS."
+                    description: While true, clients may also connect in plaintext on the same port. Use it while they migrate to TLS.
                     default: false
                   certificateLifetime:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: How long issued certificates last; they are renewed after two thirds of it.
+                    description: The lifetime of issued certificates. They are renewed after two thirds of it.
                     default: 2160h
                   authorityLifetime:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: How long the authority lasts that issues them; another one takes over in the last fifth.
+                    description: The lifetime of the CA. It is rotated during the last fifth.
                     default: 87600h
                   client:
                     type: object
@@ -1106,16 +1106,16 @@ spec:
                       certFile:
                         type: string
                         minLength: 1
-                        description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                        description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                       keyFile:
                         type: string
                         minLength: 1
-                        description: "The certificate's key, PEM, without a password."
+                        description: "The certificate's unencrypted key, in PEM."
                       caFile:
                         type: string
                         minLength: 1
-                        description: "The authorities that may have issued the other side's certificate."
-                    description: What members show clients, and whom they let in; issued when left out.
+                        description: "The CAs that may have issued the other side's certificate."
+                    description: "The members' server certificate, and the CAs of their clients. If omitted, the controller issues it."
                   clientSecret:
                     type: object
                     required:
@@ -1126,7 +1126,7 @@ spec:
                         pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                         maxLength: 253
                         description: "The name of a Secret in the cluster's namespace."
-                    description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
+                    description: "On Kubernetes, instead of client: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
                   peer:
                     type: object
                     required:
@@ -1136,16 +1136,16 @@ spec:
                       certFile:
                         type: string
                         minLength: 1
-                        description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                        description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                       keyFile:
                         type: string
                         minLength: 1
-                        description: "The certificate's key, PEM, without a password."
+                        description: "The certificate's unencrypted key, in PEM."
                       caFile:
                         type: string
                         minLength: 1
-                        description: "The authorities that may have issued the other side's certificate."
-                    description: What members show each other; issued when left out.
+                        description: "The CAs that may have issued the other side's certificate."
+                    description: "The members' peer certificate. If omitted, the controller issues it."
                   peerSecret:
                     type: object
                     required:
@@ -1156,15 +1156,15 @@ spec:
                         pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                         maxLength: 253
                         description: "The name of a Secret in the cluster's namespace."
-                    description: "On Kubernetes, in place of peer: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
-                description: "TLS for clients and between members; {} has the controller issue the certificates."
+                    description: "On Kubernetes, instead of peer: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
+                description: "TLS for clients and peers. With {}, the controller issues the certificates."
               auth:
                 type: object
                 properties:
                   rootPasswordFile:
                     type: string
                     minLength: 1
-                    description: "A file of the controller's machine with the password of etcd's user root. When it changes, the password does."
+                    description: "A file on the controller's host with the root password. Changing the file changes the password."
                   rootPasswordSecret:
                     type: object
                     required:
@@ -1172,13 +1172,13 @@ spec:
                     properties:
                       name:
                         type: string
-                        description: The name of that Secret.
+                        description: The name of the Secret.
                       key:
                         type: string
-                        description: Which of its keys has the password.
+                        description: The key in the Secret that holds the password.
                         default: password
-                    description: "On Kubernetes, in place of a file: a Secret in the cluster's namespace."
-                description: When given, etcd requires every client to log in, and the controller logs in as root; otherwise users are up to you.
+                    description: "On Kubernetes, instead of a file: a Secret in the cluster's namespace."
+                description: "Enables etcd's authentication, and has the controller authenticate as root. Without it, you manage users yourself."
               backup:
                 type: object
                 properties:
@@ -1193,8 +1193,8 @@ spec:
                           path:
                             type: string
                             minLength: 1
-                            description: The directory. A relative path starts where the controller did.
-                        description: "A directory of the controller's machine; ./backups/NAME when left out."
+                            description: "The directory. A relative path is resolved against the controller's working directory."
+                        description: "A directory on the controller's host. The default is ./backups/NAME."
                       s3:
                         type: object
                         required:
@@ -1203,7 +1203,7 @@ spec:
                           endpoint:
                             type: string
                             pattern: "^https?://[^/?#@]+$"
-                            description: Where the store answers, without the bucket; AWS when left out.
+                            description: "The store's URL, without the bucket. The default is AWS."
                           bucket:
                             type: string
                             pattern: "^[a-z0-9][-.a-z0-9]{1,61}[a-z0-9]$"
@@ -1212,16 +1212,16 @@ spec:
                             type: string
                             pattern: "^([-_.A-Za-z0-9]+(/[-_.A-Za-z0-9]+)*)?$"
                             maxLength: 512
-                            description: "What the names of the cluster's files begin with; NAMESPACE/NAME of the cluster when left out."
+                            description: "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME."
                           region:
                             type: string
                             pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
                             maxLength: 63
-                            description: "The bucket's region; the store is asked when left out."
+                            description: "The bucket's region. If omitted, it is discovered."
                           credentialsFile:
                             type: string
                             minLength: 1
-                            description: "Keys, as in ~/.aws/credentials; those of the controller's environment when left out."
+                            description: "A credentials file in the format of ~/.aws/credentials. The default is the controller's environment."
                           credentialsSecret:
                             type: object
                             required:
@@ -1232,19 +1232,19 @@ spec:
                                 pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                                 maxLength: 253
                                 description: "The name of a Secret in the cluster's namespace."
-                            description: "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, used in place of the operator's keys."
+                            description: "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, instead of the operator's credentials."
                           addressing:
                             type: string
                             enum:
                             - Path
                             - Host
-                            description: "Where requests name the bucket: Path or Host; Host for AWS and Path for others when left out."
+                            description: Whether the bucket is named in the Path or the Host of requests. The default is Host for AWS, and Path for other stores.
                           caFile:
                             type: string
                             minLength: 1
-                            description: Authorities to trust, as PEM; those of the machine when left out.
-                        description: A bucket that speaks S3, in place of a directory.
-                    description: Where snapshots are kept.
+                            description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                        description: An S3-compatible bucket, instead of a directory.
+                    description: The backup store.
                   supersedes:
                     type: string
                     description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
@@ -1257,11 +1257,11 @@ spec:
                     description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
-                    description: "When snapshots are taken: cron, five fields; on demand only when left out."
+                    description: The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.
                   timeZone:
                     type: string
                     minLength: 1
-                    description: "The schedule's time zone, an IANA name; UTC when left out."
+                    description: The IANA time zone of the schedule. The default is UTC.
                   suspend:
                     type: boolean
                     description: While true, no scheduled snapshots are taken.
@@ -1272,9 +1272,9 @@ spec:
                       maxLag:
                         type: string
                         pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                        description: How far the archive may lag behind the cluster before a condition reports it.
+                        description: How far the WAL archive may lag behind the cluster before a condition reports it.
                         default: 5s
-                    description: When given, the log is archived as it grows.
+                    description: Enables the WAL archive, for point-in-time recovery.
                   verification:
                     type: object
                     required:
@@ -1282,15 +1282,15 @@ spec:
                     properties:
                       schedule:
                         type: string
-                        description: "When a snapshot is proven: cron, five fields, in the time zone of backups."
+                        description: The verification schedule, as five cron fields, in the time zone of the backups.
                       level:
                         type: string
                         enum:
                         - Checksum
                         - Restore
-                        description: Restore makes a data directory of it and compares the keys; Checksum reads the file alone.
+                        description: Restore builds a data directory from the snapshot and compares its keys. Checksum only reads the file.
                         default: Restore
-                    description: When given, snapshots are proven by restoring them.
+                    description: Enables scheduled verification of snapshots, by restoring them.
                   retention:
                     type: object
                     properties:
@@ -1299,45 +1299,45 @@ spec:
                         format: int64
                         minimum: 1
                         maximum: 100000
-                        description: How many of the newest snapshots are kept.
+                        description: The number of newest snapshots to keep.
                         default: 10
                       hourly:
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many hours the newest snapshot of each is kept; hours without one do not count.
+                        description: Keep the newest snapshot of this many hours. Hours without a snapshot do not count.
                         default: 0
                       daily:
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many days the newest snapshot of each is kept; days without one do not count.
+                        description: Keep the newest snapshot of this many days. Days without a snapshot do not count.
                         default: 0
                       weekly:
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many ISO weeks the newest snapshot of each is kept; weeks without one do not count.
+                        description: Keep the newest snapshot of this many ISO weeks. Weeks without a snapshot do not count.
                         default: 0
                       monthly:
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many months the newest snapshot of each is kept; months without one do not count.
+                        description: Keep the newest snapshot of this many months. Months without a snapshot do not count.
                         default: 0
                       yearly:
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 100000
-                        description: For how many years the newest snapshot of each is kept; years without one do not count.
+                        description: Keep the newest snapshot of this many years. Years without a snapshot do not count.
                         default: 0
-                    description: Which snapshots are kept. The last good one always is.
-                description: When snapshots are taken, and where they are kept; none are taken when left out.
+                    description: Which snapshots are kept. The last intact one is always kept.
+                description: The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.
               maintenance:
                 type: object
                 properties:
@@ -1351,34 +1351,34 @@ spec:
                         enum:
                         - Periodic
                         - Revision
-                        description: Whether retention is a time or a number of revisions.
+                        description: Whether retention is a duration or a number of revisions.
                         default: Periodic
                       retention:
                         x-kubernetes-int-or-string: true
-                        description: "How much history is kept: 1h with Periodic, 10000 with Revision."
-                    description: How much history is kept before old revisions are given up; all of it when left out.
+                        description: "How much history to keep: for example 1h with Periodic, or 10000 with Revision."
+                    description: How much history to keep. If omitted, the history is never compacted.
                   defragmentation:
                     type: object
                     properties:
                       schedule:
                         type: string
-                        description: "When members are defragmented: cron, five fields; whenever the thresholds are passed when left out."
+                        description: The defragmentation schedule, as five cron fields. If omitted, members are defragmented whenever they pass the thresholds.
                       timeZone:
                         type: string
                         minLength: 1
-                        description: "The schedule's time zone, an IANA name; UTC when left out."
+                        description: The IANA time zone of the schedule. The default is UTC.
                       minFragmentation:
                         type: string
                         pattern: "^([0-9]|[1-9][0-9]|100)%$"
-                        description: "Which share of a member's file must be out of use before it is defragmented."
+                        description: "The share of a member's database that must be free before it is defragmented."
                         default: 45%
                       minReclaim:
                         x-kubernetes-int-or-string: true
                         pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                        description: How many bytes defragmentation must be able to free before a member is defragmented.
+                        description: The number of bytes that defragmentation must be able to free.
                         default: 100Mi
-                    description: When members return freed space to their disks; never when left out.
-                description: When old revisions are given up, and freed space is returned.
+                    description: When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.
+                description: Compaction and defragmentation.
               recovery:
                 type: object
                 properties:
@@ -1391,28 +1391,28 @@ spec:
                         - Manual
                         - Approve
                         - Automatic
-                        description: Manual leaves it alone, Approve plans a restore and waits for a person, Automatic carries it out.
+                        description: Manual does nothing, Approve plans a restore and waits for approval, and Automatic restores the cluster.
                         default: Approve
                       waitFor:
                         type: string
                         pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                        description: How long the quorum must have been lost before recovery is planned.
+                        description: How long quorum must be lost before a recovery is planned.
                         default: 1m
-                    description: What is done when more members are lost for good than the cluster tolerates.
+                    description: What to do when more members are permanently lost than the cluster tolerates.
                   memberLoss:
                     type: object
                     properties:
                       replaceAfter:
                         type: string
                         pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                        description: How long a member must have been dead before it is replaced.
+                        description: How long a member must be down before it is replaced.
                         default: 5m
-                    description: What is done when a single member is lost.
+                    description: What to do when a single member is lost.
                   keepRemoved:
                     type: string
                     pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                    description: How long data that was moved aside stays in removed/; for ever when left out. What the last restore moved aside always stays.
-                description: What is done when members or the quorum are lost.
+                    description: "How long to keep data that was moved aside to removed/. The default is forever. What the last restore moved aside is always kept."
+                description: What to do when a member or quorum is lost.
               bootstrap:
                 type: object
                 properties:
@@ -1422,13 +1422,13 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. When left out, the cluster's own backup store."
+                        description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
                       target:
                         type: object
                         properties:
                           latest:
                             type: boolean
-                            description: All of the snapshot; of a lost cluster, all that is left.
+                            description: The whole snapshot, or everything that remains of a lost cluster.
                           revision:
                             type: integer
                             format: int64
@@ -1437,16 +1437,16 @@ spec:
                           time:
                             type: string
                             format: date-time
-                            description: The last transaction proven to be at this time or before, never one after.
+                            description: The last transaction known to have been written at or before this time.
                           beforeDelete:
                             type: string
-                            description: "Everything before this key was deleted last; bytes that are not printable as \\xNN."
-                        description: "The moment to bring back: one of its fields; latest when left out."
+                            description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
+                        description: The point in time to restore. Set one of its fields; the default is latest.
                       allowDamagedLog:
                         type: boolean
-                        description: Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.
+                        description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                         default: false
-                    description: The snapshot whose data the cluster begins with.
+                    description: The backup that the cluster is created from.
                   adopt:
                     type: object
                     required:
@@ -1457,11 +1457,11 @@ spec:
                         items:
                           type: string
                           pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
-                        description: Client URLs of members of the running cluster; one is enough to find the others.
+                        description: Client URLs of the running cluster. One is enough to find the other members.
                       clusterID:
                         type: string
                         pattern: "^[0-9a-f]{1,16}$"
-                        description: "The id of the running cluster, hexadecimal: approves that it is taken over. Until then it is only looked at."
+                        description: The ID of the running cluster, in hexadecimal. Setting it approves the adoption; until then the cluster is only inspected.
                       client:
                         type: object
                         required:
@@ -1471,16 +1471,16 @@ spec:
                           certFile:
                             type: string
                             minLength: 1
-                            description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                            description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                           keyFile:
                             type: string
                             minLength: 1
-                            description: "The certificate's key, PEM, without a password."
+                            description: "The certificate's unencrypted key, in PEM."
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that may have issued the other side's certificate."
-                        description: What to show its members, where they ask for a certificate.
+                            description: "The CAs that may have issued the other side's certificate."
+                        description: The client certificate for its members, if they require one.
                       authority:
                         type: object
                         required:
@@ -1490,20 +1490,20 @@ spec:
                           certFile:
                             type: string
                             minLength: 1
-                            description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                            description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                           keyFile:
                             type: string
                             minLength: 1
-                            description: "The certificate's key, PEM, without a password."
+                            description: "The certificate's unencrypted key, in PEM."
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that may have issued the other side's certificate."
-                        description: "The certificate and key of its authority: it issues the new members' certificates."
+                            description: "The CAs that may have issued the other side's certificate."
+                        description: "The certificate and key of its CA, which issues the new members' certificates."
                       passwordFile:
                         type: string
                         minLength: 1
-                        description: A file with the password of its user root.
+                        description: A file with its root password.
                       clientSecret:
                         type: object
                         required:
@@ -1514,7 +1514,7 @@ spec:
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
-                        description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt."
+                        description: "On Kubernetes, instead of client: a Secret with tls.crt, tls.key and ca.crt."
                       authoritySecret:
                         type: object
                         required:
@@ -1525,7 +1525,7 @@ spec:
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
-                        description: "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key."
+                        description: "On Kubernetes, instead of authority: a Secret with tls.crt and tls.key."
                       passwordSecret:
                         type: object
                         required:
@@ -1533,21 +1533,21 @@ spec:
                         properties:
                           name:
                             type: string
-                            description: The name of that Secret.
+                            description: The name of the Secret.
                           key:
                             type: string
-                            description: Which of its keys has the password.
+                            description: The key in the Secret that holds the password.
                             default: password
-                        description: "On Kubernetes, in place of passwordFile: a Secret with the password."
+                        description: "On Kubernetes, instead of passwordFile: a Secret with the password."
                       inPlace:
                         type: boolean
-                        description: While true, its processes and their data stay where they are.
+                        description: Keep the existing processes and their data in place, instead of replacing the members.
                         default: false
-                    description: A running etcd cluster whose members are replaced one by one, without downtime.
-                description: "What the cluster begins with: a snapshot, when it is first created, or a running cluster."
+                    description: A running etcd cluster to adopt, by replacing its members one at a time without downtime.
+                description: "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt."
               paused:
                 type: boolean
-                description: While true, the controller watches and changes nothing.
+                description: While true, the controller observes the cluster and changes nothing.
                 default: false
               deletionPolicy:
                 type: string
@@ -1555,39 +1555,39 @@ spec:
                 - Retain
                 - SnapshotThenDelete
                 - Delete
-                description: "What becomes of the members' data when the cluster is deleted: Retain keeps it, and SnapshotThenDelete takes a last snapshot."
+                description: "What happens to the members' data when the cluster is deleted. Retain keeps it, and SnapshotThenDelete takes a final snapshot first."
                 default: Retain
-            description: What the owner wants.
+            description: The desired state.
           status:
             type: object
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: When it equals metadata.generation, every field below describes that spec.
+                description: The generation of the spec that this status describes.
               phase:
                 type: string
                 description: Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused or Deleting.
               clusterID:
                 type: string
-                description: The id that etcd gave the cluster, hexadecimal.
+                description: The etcd cluster ID, in hexadecimal.
               token:
                 type: string
-                description: The initial cluster token of this incarnation.
+                description: The current initial cluster token.
               leader:
                 type: string
-                description: The name of the member that leads.
+                description: The name of the leader.
               readyReplicas:
                 type: integer
                 format: int64
-                description: How many members vote and serve.
+                description: The number of healthy voting members.
               selector:
                 type: string
-                description: Which pods are members; left out where they are not in pods.
+                description: "The label selector of the members' pods. Absent if members do not run in pods."
               revision:
                 type: integer
                 format: int64
-                description: The highest revision of the store that was seen.
+                description: The highest revision observed.
               members:
                 type: array
                 items:
@@ -1597,41 +1597,41 @@ spec:
                   properties:
                     name:
                       type: string
-                      description: "The member's name in etcd: the cluster's, and a number."
+                      description: "The member's name in etcd: the cluster's name and an ordinal."
                     id:
                       type: string
-                      description: "The member's id in etcd, hexadecimal; empty until known."
+                      description: "The member's etcd ID, in hexadecimal. Empty until it is known."
                     role:
                       type: string
-                      description: Leader, Follower, Learner, or empty when unknown.
+                      description: Leader, Follower or Learner. Empty if unknown.
                     state:
                       type: string
                       description: Starting, Ready, Learner, Unhealthy or Removing.
                     endpoint:
                       type: string
-                      description: The URL at which clients reach the member.
+                      description: "The member's client URL."
                     peerURL:
                       type: string
-                      description: The URL at which other members reach it.
+                      description: "The member's peer URL."
                     host:
                       type: string
-                      description: The machine or node that the member is on.
+                      description: The host or node that the member runs on.
                     pid:
                       type: integer
                       format: int32
-                      description: The number of its process; none while it does not run.
+                      description: Its process ID. Absent while it is not running.
                     dataDirectory:
                       type: string
-                      description: "The directory that has the member's data."
+                      description: "The member's data directory."
                     engine:
                       type: string
-                      description: Native or Etcd, by its process; none until known.
+                      description: Native or Etcd. Absent until it is known.
                     version:
                       type: string
-                      description: The release of etcd that it reports.
+                      description: The etcd version that it reports.
                     runsOldProgram:
                       type: boolean
-                      description: Whether its program was replaced since it started.
+                      description: Whether its binary was replaced after it started.
                     dbSize:
                       type: integer
                       format: int64
@@ -1639,37 +1639,37 @@ spec:
                     dbSizeInUse:
                       type: integer
                       format: int64
-                      description: Bytes of it that hold data; defragmentation frees the others.
+                      description: The bytes in use. Defragmentation frees the rest.
                     raftTerm:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: The term of raft that it is in.
+                      description: Its Raft term.
                     raftIndex:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: The newest entry of its log.
+                      description: The index of its last Raft entry.
                     unreachable:
                       type: boolean
-                      description: Whether its host or pod does not respond.
+                      description: Whether its host or pod is unreachable.
                     dataDiffers:
                       type: boolean
                       description: Whether its data differs from that of a majority of the members.
                     unhealthySince:
                       type: string
                       format: date-time
-                      description: Since when it has not been healthy.
+                      description: When it became unhealthy.
                     errors:
                       type: array
                       items:
                         type: string
-                      description: What the member says is wrong.
-                description: Each member, as it was last seen.
+                      description: The errors that the member reports.
+                description: Each member, as last observed.
               lastMemberNumber:
                 type: integer
                 format: int64
-                description: The highest number in the name of a member in a pod; no number is used twice.
+                description: The highest ordinal in the name of a member in a pod. Ordinals are never reused.
               backup:
                 type: object
                 properties:
@@ -1682,7 +1682,7 @@ spec:
                       revision:
                         type: integer
                         format: int64
-                        description: The store revision it holds.
+                        description: The revision that it holds.
                       uri:
                         type: string
                         description: "The URI of the snapshot's file."
@@ -1692,7 +1692,7 @@ spec:
                         description: The size of its file, in bytes.
                       sha256:
                         type: string
-                        description: The SHA-256 of the database image, hexadecimal.
+                        description: The SHA-256 of the database image, in hexadecimal.
                       takenAt:
                         type: string
                         format: date-time
@@ -1701,31 +1701,31 @@ spec:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: The last entry of the log that it holds.
+                        description: The index of the last Raft entry that it holds.
                       raftTerm:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: The raft term of that entry.
+                        description: The Raft term of that entry.
                       clusterID:
                         type: string
-                        description: The id of the cluster that it belongs to, hexadecimal.
+                        description: The ID of the cluster that it belongs to, in hexadecimal.
                       member:
                         type: string
                         description: The member it was read from.
-                    description: The newest whole snapshot.
+                    description: The newest complete snapshot.
                   oldestSnapshot:
                     type: string
                     format: date-time
-                    description: When the oldest whole snapshot was taken.
+                    description: When the oldest complete snapshot was taken.
                   lastVerified:
                     type: string
                     format: date-time
-                    description: When a snapshot was last read whole and found good.
+                    description: When a snapshot was last verified successfully.
                   lastScheduledTime:
                     type: string
                     format: date-time
-                    description: The latest scheduled time for which a snapshot was taken or given up.
+                    description: The latest scheduled time for which a snapshot was taken or abandoned.
                   nextScheduledTime:
                     type: string
                     format: date-time
@@ -1733,10 +1733,10 @@ spec:
                   missedRuns:
                     type: integer
                     format: int64
-                    description: Scheduled times that passed with no snapshot.
+                    description: The number of scheduled snapshots that were missed.
                   lastFailure:
                     type: string
-                    description: Why the last failed snapshot failed.
+                    description: The error of the last failed snapshot.
                   failedSnapshots:
                     type: integer
                     format: int64
@@ -1750,12 +1750,12 @@ spec:
                       earliest:
                         type: string
                         format: date-time
-                        description: The first moment that can be restored.
+                        description: The earliest point in time that can be restored.
                       latest:
                         type: string
                         format: date-time
-                        description: The last moment that can be restored.
-                    description: Any point in it can be restored.
+                        description: The latest point in time that can be restored.
+                    description: The period that point-in-time recovery covers.
                   archiveLag:
                     type: object
                     required:
@@ -1765,27 +1765,27 @@ spec:
                       revisions:
                         type: integer
                         format: int64
-                        description: Entries of the log that are not archived yet.
+                        description: The number of WAL entries that are not archived yet.
                       seconds:
                         type: integer
                         format: int64
-                        description: How long ago the archive was last complete.
-                    description: What the archive of the log lacks.
+                        description: How long ago the WAL archive was last up to date.
+                    description: How far the WAL archive is behind.
                   verification:
                     type: object
                     properties:
                       lastScheduledTime:
                         type: string
                         format: date-time
-                        description: When the schedule last began a proof.
+                        description: When the last scheduled verification started.
                       nextScheduledTime:
                         type: string
                         format: date-time
-                        description: When the next proof is due.
+                        description: When the next verification is due.
                       runs:
                         type: integer
                         format: int64
-                        description: Proofs that the schedule has begun.
+                        description: The number of scheduled verifications that have started.
                       underWay:
                         type: object
                         required:
@@ -1798,8 +1798,8 @@ spec:
                           since:
                             type: string
                             format: date-time
-                            description: When the proof was ordered.
-                        description: The proof that is being made.
+                            description: When the verification was requested.
+                        description: The verification in progress.
                       proofs:
                         type: array
                         items:
@@ -1815,7 +1815,7 @@ spec:
                             number:
                               type: integer
                               format: int64
-                              description: "The snapshot's place among the others."
+                              description: "The snapshot's position among the others."
                             takenAt:
                               type: string
                               format: date-time
@@ -1823,21 +1823,21 @@ spec:
                             revision:
                               type: integer
                               format: int64
-                              description: The store revision it holds.
+                              description: The revision that it holds.
                             result:
                               type: string
                               description: "Checked, Restored, Compared with the member's keys, Damaged, or Unknown."
                             time:
                               type: string
                               format: date-time
-                              description: When the proof ended.
+                              description: When the verification finished.
                             restoreMilliseconds:
                               type: integer
                               format: int64
                               description: How long the restore took.
                             message:
                               type: string
-                              description: What is wrong, or why nothing is known.
+                              description: What is wrong, or why the result is unknown.
                             replayedRevision:
                               type: integer
                               format: int64
@@ -1863,36 +1863,36 @@ spec:
                                   lostThrough:
                                     type: integer
                                     format: int64
-                                    description: The last entry known to be lost; absent if only time marks are.
+                                    description: The last entry known to be lost. Absent if only timestamps are lost.
                                   message:
                                     type: string
                                     description: What is wrong with the segment.
                               description: Damage in the WAL archive after the snapshot.
-                        description: The last proof of each snapshot, the newest proof last.
-                    description: Which snapshots were proven, and how.
-                description: Snapshots and the archive of the log.
+                        description: The last verification of each snapshot, the most recent last.
+                    description: Which snapshots were verified, and how.
+                description: Snapshots and the WAL archive.
               maintenance:
                 type: object
                 properties:
                   lastCompactedRevision:
                     type: integer
                     format: int64
-                    description: Revisions before this one are gone.
+                    description: The revision of the last compaction.
                   lastCompactionTime:
                     type: string
                     format: date-time
-                    description: When revisions were last given up.
+                    description: When the last compaction ran.
                   defragmentationCycle:
                     type: string
                     format: date-time
-                    description: When the last round of defragmentation began.
+                    description: When the last round of defragmentation started.
                   lastDefragmentation:
                     type: object
                     additionalProperties:
                       type: string
                       format: date-time
                     description: When each member was last defragmented.
-                description: What was compacted and defragmented.
+                description: The last compaction and defragmentation.
               tls:
                 type: object
                 properties:
@@ -1906,28 +1906,28 @@ spec:
                       properties:
                         id:
                           type: string
-                          description: "The first digits of its certificate's SHA-256."
+                          description: "The start of its certificate's SHA-256."
                         ends:
                           type: string
                           format: date-time
-                          description: "When the authority's certificate expires."
+                          description: "When the CA's certificate expires."
                         signsSince:
                           type: string
                           format: date-time
-                          description: Since when it issues certificates.
+                          description: When it started to issue certificates.
                         neededUntil:
                           type: string
                           format: date-time
                           description: When the last client certificate that it issued expires.
                         adopted:
                           type: boolean
-                          description: Whether it came with a cluster that was adopted.
-                    description: Whose certificates members accept, oldest first.
+                          description: Whether it came with an adopted cluster.
+                    description: The CAs that members trust, oldest first.
                   certificateExpiry:
                     type: string
                     format: date-time
                     description: When the first certificate expires.
-                description: Certificates and when they expire; left out where there are none.
+                description: Certificates and their expiry. Absent without TLS.
               operation:
                 type: object
                 required:
@@ -1946,26 +1946,26 @@ spec:
                     - Snapshot
                     - Defragment
                     - Delete
-                    description: What kind of change it is.
+                    description: The type of the operation.
                   step:
                     type: string
-                    description: How far the change has come.
+                    description: The current step.
                   startedAt:
                     type: string
                     format: date-time
-                    description: When the change began.
+                    description: When the operation started.
                   intent:
                     type: string
-                    description: What is done and why, in a sentence.
+                    description: What the operation does, and why.
                   member:
                     type: string
-                    description: The member that is changed, if it is one.
+                    description: The member that is being changed, if any.
                   details:
                     type: object
                     additionalProperties:
                       type: string
-                    description: What the steps need to know.
-                description: The one change in flight.
+                    description: Parameters that the steps need.
+                description: The operation in progress.
               jobs:
                 type: array
                 items:
@@ -1992,7 +1992,7 @@ spec:
                       description: When the job was started or queued.
                     message:
                       type: string
-                      description: The progress, for people.
+                      description: A description of the progress.
                     doneBytes:
                       type: integer
                       format: int64
@@ -2021,31 +2021,31 @@ spec:
                 properties:
                   order:
                     type: string
-                    description: "The order, as the cluster's annotation has it."
+                    description: "The request, from the cluster's annotation."
                   waiting:
                     type: object
                     additionalProperties:
                       type: integer
                       format: int32
-                    description: Members that are still to be restarted, each with the number of the process that is to end.
+                    description: The members that are still to be restarted, each with the ID of its old process.
                   refusal:
                     type: string
-                    description: Why nothing was done for the order.
-                description: How far the last order to restart members has come.
+                    description: Why the request was refused.
+                description: The progress of the last restart request.
               lastRestore:
                 type: object
                 properties:
                   name:
                     type: string
-                    description: The name of the restore; empty for spec.bootstrap.restore.
+                    description: The name of the restore. Empty for spec.bootstrap.restore.
                   startRevision:
                     type: integer
                     format: int64
-                    description: The revision that the cluster went on from.
+                    description: The revision from which the cluster continued.
                   movedAsideAs:
                     type: string
                     description: The unfinished restore that had moved the old data aside.
-                description: The last restore; left out where there was none.
+                description: The last restore, if any.
               adoption:
                 type: object
                 required:
@@ -2061,11 +2061,11 @@ spec:
                         items:
                           type: string
                           pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
-                        description: Client URLs of members of the running cluster; one is enough to find the others.
+                        description: Client URLs of the running cluster. One is enough to find the other members.
                       clusterID:
                         type: string
                         pattern: "^[0-9a-f]{1,16}$"
-                        description: "The id of the running cluster, hexadecimal: approves that it is taken over. Until then it is only looked at."
+                        description: The ID of the running cluster, in hexadecimal. Setting it approves the adoption; until then the cluster is only inspected.
                       client:
                         type: object
                         required:
@@ -2075,16 +2075,16 @@ spec:
                           certFile:
                             type: string
                             minLength: 1
-                            description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                            description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                           keyFile:
                             type: string
                             minLength: 1
-                            description: "The certificate's key, PEM, without a password."
+                            description: "The certificate's unencrypted key, in PEM."
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that may have issued the other side's certificate."
-                        description: What to show its members, where they ask for a certificate.
+                            description: "The CAs that may have issued the other side's certificate."
+                        description: The client certificate for its members, if they require one.
                       authority:
                         type: object
                         required:
@@ -2094,20 +2094,20 @@ spec:
                           certFile:
                             type: string
                             minLength: 1
-                            description: "The certificate, PEM: for servers and clients alike, and for the address that members listen on."
+                            description: "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses."
                           keyFile:
                             type: string
                             minLength: 1
-                            description: "The certificate's key, PEM, without a password."
+                            description: "The certificate's unencrypted key, in PEM."
                           caFile:
                             type: string
                             minLength: 1
-                            description: "The authorities that may have issued the other side's certificate."
-                        description: "The certificate and key of its authority: it issues the new members' certificates."
+                            description: "The CAs that may have issued the other side's certificate."
+                        description: "The certificate and key of its CA, which issues the new members' certificates."
                       passwordFile:
                         type: string
                         minLength: 1
-                        description: A file with the password of its user root.
+                        description: A file with its root password.
                       clientSecret:
                         type: object
                         required:
@@ -2118,7 +2118,7 @@ spec:
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
-                        description: "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt."
+                        description: "On Kubernetes, instead of client: a Secret with tls.crt, tls.key and ca.crt."
                       authoritySecret:
                         type: object
                         required:
@@ -2129,7 +2129,7 @@ spec:
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
                             description: "The name of a Secret in the cluster's namespace."
-                        description: "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key."
+                        description: "On Kubernetes, instead of authority: a Secret with tls.crt and tls.key."
                       passwordSecret:
                         type: object
                         required:
@@ -2137,15 +2137,15 @@ spec:
                         properties:
                           name:
                             type: string
-                            description: The name of that Secret.
+                            description: The name of the Secret.
                           key:
                             type: string
-                            description: Which of its keys has the password.
-                        description: "On Kubernetes, in place of passwordFile: a Secret with the password."
+                            description: The key in the Secret that holds the password.
+                        description: "On Kubernetes, instead of passwordFile: a Secret with the password."
                       inPlace:
                         type: boolean
-                        description: While true, its processes and their data stay where they are.
-                    description: What spec.bootstrap.adopt said when it was approved.
+                        description: Keep the existing processes and their data in place, instead of replacing the members.
+                    description: The value of spec.bootstrap.adopt when it was approved.
                   members:
                     type: array
                     items:
@@ -2155,15 +2155,15 @@ spec:
                       properties:
                         id:
                           type: string
-                          description: "The member's id in etcd, hexadecimal."
+                          description: "The member's etcd ID, in hexadecimal."
                         name:
                           type: string
-                          description: The name that etcd lists it by; empty where it never started.
+                          description: "The member's name in etcd. Empty if it never started."
                         peerURLs:
                           type: array
                           items:
                             type: string
-                          description: The URLs at which other members reach it.
+                          description: "The member's peer URLs."
                         clients:
                           type: array
                           items:
@@ -2172,18 +2172,18 @@ spec:
                         removedAt:
                           type: string
                           format: date-time
-                          description: When it stopped being a member.
-                    description: The members that the adopted cluster had.
+                          description: When it was removed from the cluster.
+                    description: The original members of the adopted cluster.
                   listed:
                     type: array
                     items:
                       type: string
-                    description: The ids of all members, as the controller last left them.
+                    description: "The IDs of all members after the controller's last change."
                   clientsLeft:
                     type: array
                     items:
                       type: string
-                    description: Addresses of clients that are connected to old members alone.
+                    description: Addresses of clients that are connected only to old members.
                   completedAt:
                     type: string
                     format: date-time
@@ -2191,8 +2191,8 @@ spec:
                   withdrawnAt:
                     type: string
                     format: date-time
-                    description: When the new members had left the cluster again.
-                description: How a running cluster was taken over; left out where none was.
+                    description: When the new members left the cluster, if the adoption was withdrawn.
+                description: The progress of an adoption, if any.
               blocked:
                 type: array
                 items:
@@ -2203,21 +2203,21 @@ spec:
                   properties:
                     action:
                       type: string
-                      description: What would be done if it could.
+                      description: The blocked action.
                     reason:
                       type: string
-                      description: Why it is not done.
+                      description: Why it is blocked.
                     since:
                       type: string
                       format: date-time
-                      description: Since when the action waits.
+                      description: When it became blocked.
                     unblockedWhen:
                       type: string
-                      description: What the action waits for.
+                      description: What would unblock it.
                     transient:
                       type: boolean
-                      description: Whether the wait is expected to end without a person.
-                description: What is not done although it is due, and why.
+                      description: Whether it is expected to be unblocked without intervention.
+                description: Actions that are due but blocked, and why.
               conditions:
                 type: array
                 items:
@@ -2228,29 +2228,29 @@ spec:
                   properties:
                     type:
                       type: string
-                      description: "The aspect: Available, Quorate, BackupReady and so on."
+                      description: The type of the condition, such as Available, Quorate or BackupReady.
                     status:
                       type: string
                       description: True, False or Unknown.
                     reason:
                       type: string
-                      description: Why the status is so, as one word in CamelCase.
+                      description: The reason for the status, in CamelCase.
                     message:
                       type: string
-                      description: What a person should know or do.
+                      description: A description of the state, and what to do about it.
                     observedGeneration:
                       type: integer
                       format: int64
-                      description: The generation that was judged.
+                      description: The generation that the condition is based on.
                     lastTransitionTime:
                       type: string
                       format: date-time
                       description: When the status last changed.
-                description: The verdict on each aspect of the cluster.
+                description: "The cluster's conditions."
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
-            description: What the controller last saw. It alone writes here.
+            description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
             default:
               observedGeneration: 0
@@ -2260,7 +2260,7 @@ spec:
         - rule: "has(self.spec.runtime.kubernetes) || !has(oldSelf.spec.runtime.kubernetes) || !has(oldSelf.status) || !has(oldSelf.status.token)"
           message: "spec.runtime cannot be changed once the cluster has members: create another cluster from a snapshot"
         - rule: "!has(oldSelf.status) || !has(oldSelf.status.token) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.kubernetes.storage) && has(self.spec.runtime.kubernetes.storage.size) && type(self.spec.runtime.kubernetes.storage.size) == string && self.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || !(has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.kubernetes.storage) && has(oldSelf.spec.runtime.kubernetes.storage.size) && type(oldSelf.spec.runtime.kubernetes.storage.size) == string && oldSelf.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || int(self.spec.runtime.kubernetes.storage.size.substring(0, size(self.spec.runtime.kubernetes.storage.size) - 2)) >= int(oldSelf.spec.runtime.kubernetes.storage.size.substring(0, size(oldSelf.spec.runtime.kubernetes.storage.size) - 2))"
-          message: "spec.runtime.kubernetes.storage.size cannot become smaller: claims only grow"
+          message: "spec.runtime.kubernetes.storage.size cannot be reduced: PVCs can only grow"
         - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports))"
           message: spec.runtime.ports is not for pods, which always use 2379 and 2380
         - rule: "!(has(self.status) && has(self.status.conditions)) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports)) || has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.ports)"

@@ -1,4 +1,4 @@
-# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.
+# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -37,7 +37,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: A bad day that is practised on a copy of a cluster, once or by a schedule.
+        description: A failure drill on a copy of a cluster, run once or on a schedule.
         type: object
         required:
         - spec
@@ -75,14 +75,14 @@ spec:
                   - slow-disk
                   - upgrade
                   - defragment
-                description: What happens, one after the other; quorate drill --list explains each.
+                description: The scenarios, in order. quorate drill --list explains them.
               schedule:
                 type: string
-                description: "When the drill runs, on a copy of the cluster: cron, five fields. When left out: once, by quorate drill -f FILE."
+                description: "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it with quorate drill -f FILE."
               timeZone:
                 type: string
                 minLength: 1
-                description: "The schedule's time zone, an IANA name; UTC when left out."
+                description: The IANA time zone of the schedule. The default is UTC.
               suspend:
                 type: boolean
                 description: While true, no scheduled snapshots are taken.
@@ -95,43 +95,43 @@ spec:
                     format: int64
                     minimum: 1
                     maximum: 10000
-                    description: Writes a second, over all clients.
+                    description: Writes per second, across all clients.
                     default: 50
                   reads:
                     type: integer
                     format: int64
                     minimum: 1
                     maximum: 10000
-                    description: Reads a second, over all clients.
+                    description: Reads per second, across all clients.
                     default: 50
                   clients:
                     type: integer
                     format: int64
                     minimum: 1
                     maximum: 256
-                    description: Clients that share the writes and reads.
+                    description: The number of clients.
                     default: 4
-                description: What clients do meanwhile.
+                description: The client load during the drill.
               objectives:
                 type: object
                 properties:
                   unavailable:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: "The longest time in which no write, or no read, is answered. When left out: 2s; but as long as recovery in member-loss, quorum-loss, restore and full-disk, which refuse writes until then."
+                    description: "The longest time without a successful write or read. The default is 2s, or the recovery objective in member-loss, quorum-loss, restore and full-disk, which refuse writes until they recover."
                   recovery:
                     type: string
                     pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                    description: From the fault until all members are ready and nothing is in flight.
+                    description: The time from the fault until all members are ready and no operation is in progress.
                     default: 30s
                   lostWrites:
                     type: integer
                     format: int64
                     minimum: 0
-                    description: Writes that were acknowledged and are not there afterwards.
+                    description: The number of acknowledged writes that may be lost.
                     default: 0
-                description: What each step must keep to; else the drill fails.
-            description: What the owner wants.
+                description: The objectives that each step must meet.
+            description: The desired state.
           status:
             type: object
             properties:
@@ -140,11 +140,11 @@ spec:
                 description: Pending, Running, Passed or Failed.
               message:
                 type: string
-                description: What a person should know or do.
+                description: A description of the state, and what to do about it.
               startedAt:
                 type: string
                 format: date-time
-                description: When the latest run began.
+                description: When the latest run started.
               completedAt:
                 type: string
                 format: date-time
@@ -152,7 +152,7 @@ spec:
               lastScheduledTime:
                 type: string
                 format: date-time
-                description: The latest scheduled time that was kept.
+                description: The scheduled time of the latest run.
               nextScheduledTime:
                 type: string
                 format: date-time
@@ -181,22 +181,22 @@ spec:
                       description: The step of the drill, as in spec.steps.
                     passed:
                       type: boolean
-                      description: Whether it kept to the objectives.
+                      description: Whether it met the objectives.
                     unavailable:
                       type: string
                       pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                      description: The longest time in which no write, or no read, was answered.
+                      description: The longest time without a successful write or read.
                     recovery:
                       type: string
                       pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
-                      description: The time until the cluster had recovered; left out when it had not.
+                      description: The time until the cluster recovered. Absent if it did not.
                     lostWrites:
                       type: integer
                       format: int64
-                      description: Acknowledged writes that were not there afterwards.
-                description: What came of each step.
+                      description: The number of acknowledged writes that were lost.
+                description: The result of each step.
               report:
                 type: string
                 description: The path of the HTML report.
-            description: What the controller last saw. It alone writes here.
+            description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true

@@ -1,4 +1,4 @@
-# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.
+# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -34,7 +34,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: A machine on which an agent runs members for clusters.
+        description: A host on which an agent runs members.
         type: object
         required:
         - spec
@@ -52,25 +52,25 @@ spec:
             properties:
               address:
                 type: string
-                description: Where its agent listens, HOST:PORT. Written when the machine joins.
+                description: "The agent's address, as HOST:PORT. Set when the host joins."
               unschedulable:
                 type: boolean
-                description: While true, no new members are placed there.
+                description: While true, no new members are placed on the host.
                 default: false
               drain:
                 type: boolean
-                description: While true, its members go to other machines, one at a time.
+                description: While true, its members are moved to other hosts, one at a time.
                 default: false
-            description: What the owner wants.
+            description: The desired state.
           status:
             type: object
             properties:
               ready:
                 type: boolean
-                description: Whether its agent answers.
+                description: Whether its agent responds.
               message:
                 type: string
-                description: Why the agent does not answer.
+                description: Why the agent does not respond.
               since:
                 type: string
                 format: date-time
@@ -78,13 +78,13 @@ spec:
               members:
                 type: integer
                 format: int64
-                description: Members of all clusters there.
+                description: The number of members on the host, across all clusters.
               free:
                 x-kubernetes-int-or-string: true
                 pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
-                description: Room where members keep their data.
+                description: "Free space for the members' data, in bytes."
               version:
                 type: string
                 description: The version of the agent.
-            description: What the controller last saw. It alone writes here.
+            description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true

@@ -1,4 +1,4 @@
-# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.
+# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -58,13 +58,13 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. When left out, the cluster's own backup store."
+                description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
               target:
                 type: object
                 properties:
                   latest:
                     type: boolean
-                    description: All of the snapshot; of a lost cluster, all that is left.
+                    description: The whole snapshot, or everything that remains of a lost cluster.
                   revision:
                     type: integer
                     format: int64
@@ -73,28 +73,28 @@ spec:
                   time:
                     type: string
                     format: date-time
-                    description: The last transaction proven to be at this time or before, never one after.
+                    description: The last transaction known to have been written at or before this time.
                   beforeDelete:
                     type: string
-                    description: "Everything before this key was deleted last; bytes that are not printable as \\xNN."
-                description: "The moment to bring back: one of its fields; latest when left out."
+                    description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
+                description: The point in time to restore. Set one of its fields; the default is latest.
               allowDamagedLog:
                 type: boolean
-                description: Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.
+                description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                 default: false
               undo:
                 type: boolean
-                description: Bring back what the last restore moved aside; without from and target.
+                description: Restore the data that the last restore moved aside. Cannot be combined with from or target.
                 default: false
               approved:
                 type: boolean
-                description: Nothing is done before a person has said so.
+                description: Nothing is restored until this is true.
                 default: false
               expires:
                 type: string
                 format: date-time
-                description: An order that has not begun by then fails; ten minutes after it was given when left out.
-            description: What the owner wants.
+                description: The request fails if it has not started by this time. The default is ten minutes after its creation.
+            description: The desired state.
           status:
             type: object
             properties:
@@ -111,17 +111,17 @@ spec:
                 - Growing
                 - Succeeded
                 - Failed
-                description: How far the restore has come.
+                description: The phase of the restore.
               reason:
                 type: string
-                description: "Why it failed, one word in CamelCase: Paused, Expired, Withdrawn, Outdated and so on."
+                description: Why it failed, in CamelCase, such as Paused, Expired, Withdrawn or Outdated.
               message:
                 type: string
-                description: What a person should know or do.
+                description: A description of the state, and what to do about it.
               expires:
                 type: string
                 format: date-time
-                description: When the plan expires unless it has begun; spec.expires takes precedence.
+                description: When the plan expires, unless it has started. spec.expires takes precedence.
               basis:
                 type: object
                 properties:
@@ -130,13 +130,13 @@ spec:
                     description: The cluster that would be replaced.
                   quorate:
                     type: boolean
-                    description: Whether the cluster had its quorum.
+                    description: Whether the cluster had quorum.
                   survivors:
                     type: array
                     items:
                       type: string
-                    description: The members whose data was there, where the cluster had no quorum.
-                description: How the cluster stood when the plan was shown.
+                    description: The members whose data was available, if the cluster had no quorum.
+                description: The state of the cluster when the plan was made.
               report:
                 type: object
                 properties:
@@ -149,7 +149,7 @@ spec:
                       revision:
                         type: integer
                         format: int64
-                        description: The store revision it holds.
+                        description: The revision that it holds.
                       uri:
                         type: string
                         description: "The URI of the snapshot's file."
@@ -159,7 +159,7 @@ spec:
                         description: The size of its file, in bytes.
                       sha256:
                         type: string
-                        description: The SHA-256 of the database image, hexadecimal.
+                        description: The SHA-256 of the database image, in hexadecimal.
                       takenAt:
                         type: string
                         format: date-time
@@ -168,25 +168,25 @@ spec:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: The last entry of the log that it holds.
+                        description: The index of the last Raft entry that it holds.
                       raftTerm:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: The raft term of that entry.
+                        description: The Raft term of that entry.
                       clusterID:
                         type: string
-                        description: The id of the cluster that it belongs to, hexadecimal.
+                        description: The ID of the cluster that it belongs to, in hexadecimal.
                       member:
                         type: string
                         description: The member it was read from.
-                    description: The snapshot that it begins with, if there is one.
+                    description: The snapshot that the restore starts from, if any.
                   target:
                     type: object
                     properties:
                       latest:
                         type: boolean
-                        description: All of the snapshot; of a lost cluster, all that is left.
+                        description: The whole snapshot, or everything that remains of a lost cluster.
                       revision:
                         type: integer
                         format: int64
@@ -195,31 +195,31 @@ spec:
                       time:
                         type: string
                         format: date-time
-                        description: The last transaction proven to be at this time or before, never one after.
+                        description: The last transaction known to have been written at or before this time.
                       beforeDelete:
                         type: string
-                        description: "Everything before this key was deleted last; bytes that are not printable as \\xNN."
-                    description: The moment that was asked for.
+                        description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
+                    description: The requested target.
                   resolved:
                     type: string
-                    description: What the target means, in words.
+                    description: A description of what the target resolved to.
                   revision:
                     type: integer
                     format: int64
-                    description: The revision that is brought back; 0 until it is known.
+                    description: The revision that is restored. 0 until it is known.
                   writtenBy:
                     type: string
                     format: date-time
-                    description: "The recovery point: that revision was written at or before it."
+                    description: "The recovery point: that revision was written at or before this time."
                   timing:
                     type: array
                     items:
                       type: string
-                    description: When that revision was, and what proves it.
+                    description: When that revision was written, and the evidence for it.
                   lastSeenRevision:
                     type: integer
                     format: int64
-                    description: The highest revision seen before the loss.
+                    description: The highest revision observed before the loss.
                   possiblyLost:
                     type: object
                     required:
@@ -237,7 +237,7 @@ spec:
                     description: The revisions that may be lost.
                   summary:
                     type: string
-                    description: What is brought back and what may be lost, in words.
+                    description: A description of what is restored and what may be lost.
                   movedAside:
                     type: array
                     items:
@@ -247,21 +247,21 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: What came from where, and what is lost.
+                    description: Which data came from which source, and what is lost.
                   startRevision:
                     type: integer
                     format: int64
-                    description: The revision that the new cluster goes on from.
-                description: What came back, and what could not.
+                    description: The revision from which the new cluster continues.
+                description: What was restored, and what could not be.
               startedAt:
                 type: string
                 format: date-time
-                description: When the restore began.
+                description: When the restore started.
               completedAt:
                 type: string
                 format: date-time
-                description: When the order succeeded or failed.
-            description: What the controller last saw. It alone writes here.
+                description: When the request succeeded or failed.
+            description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef

@@ -1,4 +1,4 @@
-# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.
+# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -40,7 +40,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: One snapshot of a cluster, taken by a schedule or by hand.
+        description: One snapshot of a cluster, scheduled or on request.
         type: object
         required:
         - spec
@@ -64,8 +64,8 @@ spec:
               expires:
                 type: string
                 format: date-time
-                description: An order that has not begun by then fails; ten minutes after it was given when left out.
-            description: What the owner wants.
+                description: The request fails if it has not started by this time. The default is ten minutes after its creation.
+            description: The desired state.
           status:
             type: object
             properties:
@@ -81,7 +81,7 @@ spec:
                   revision:
                     type: integer
                     format: int64
-                    description: The store revision it holds.
+                    description: The revision that it holds.
                   uri:
                     type: string
                     description: "The URI of the snapshot's file."
@@ -91,7 +91,7 @@ spec:
                     description: The size of its file, in bytes.
                   sha256:
                     type: string
-                    description: The SHA-256 of the database image, hexadecimal.
+                    description: The SHA-256 of the database image, in hexadecimal.
                   takenAt:
                     type: string
                     format: date-time
@@ -100,30 +100,30 @@ spec:
                     type: integer
                     format: int64
                     minimum: 0
-                    description: The last entry of the log that it holds.
+                    description: The index of the last Raft entry that it holds.
                   raftTerm:
                     type: integer
                     format: int64
                     minimum: 0
-                    description: The raft term of that entry.
+                    description: The Raft term of that entry.
                   clusterID:
                     type: string
-                    description: The id of the cluster that it belongs to, hexadecimal.
+                    description: The ID of the cluster that it belongs to, in hexadecimal.
                   member:
                     type: string
                     description: The member it was read from.
-                description: The snapshot, once it is whole.
+                description: The snapshot, once it is complete.
               reason:
                 type: string
-                description: "Why it failed, one word in CamelCase: Paused, Expired, Withdrawn, Outdated and so on."
+                description: Why it failed, in CamelCase, such as Paused, Expired, Withdrawn or Outdated.
               message:
                 type: string
-                description: What a person should know or do.
+                description: A description of the state, and what to do about it.
               completedAt:
                 type: string
                 format: date-time
-                description: When the order succeeded or failed.
-            description: What the controller last saw. It alone writes here.
+                description: When the request succeeded or failed.
+            description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef

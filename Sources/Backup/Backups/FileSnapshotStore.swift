@@ -101,7 +101,7 @@ public struct FileSnapshotStore: SnapshotStore {
             let (size, hash) = try SavedSnapshot.verify(path, directory.disk, progress: progress)
             guard size == manifest.sizeBytes, hash == manifest.sha256 else {
                 throw BackupError(
-                    .damaged, "\(path): is a whole snapshot, but does not match its manifest: its hash is \(hash)")
+                    .damaged, "\(path): is an intact snapshot, but does not match its manifest: its hash is \(hash)")
             }
             let contents = try inspect(path, directory.disk)
             guard contents == manifest.contents else {
@@ -169,7 +169,7 @@ public struct FileSnapshotStore: SnapshotStore {
                 }
                 whole.remove(manifest.name)
                 guard !whole.isEmpty else {
-                    throw BackupError(.refused, "\(manifest.name): is the last good snapshot; take another one first")
+                    throw BackupError(.refused, "\(manifest.name): is the last intact snapshot; take another one first")
                 }
                 links.append(link)
             }
@@ -205,7 +205,8 @@ public struct FileSnapshotStore: SnapshotStore {
         guard isPlain, !name.isEmpty, !name.hasPrefix("."), name.utf8.count <= 200 else {
             throw BackupError(
                 .refused,
-                "\"\(name)\" cannot name a snapshot: use at most 200 letters, digits, -, _ and ., and do not begin with a dot")
+                "\"\(name)\" is not a valid snapshot name: use at most 200 letters, digits, -, _ and ., and do not "
+                    + "start with a dot")
         }
     }
 }

@@ -38,14 +38,14 @@ final class FileSnapshotWriter: SnapshotWriter {
         self.inspect = inspect
         let catalog = try directory.catalog()
         guard !catalog.manifests.contains(name) else {
-            throw BackupError(.refused, "\(name): there is a snapshot of this name already")
+            throw BackupError(.refused, "\(name): a snapshot of this name already exists")
         }
         try directory.sweep(catalog)
         if catalog.marks[name] != nil, try directory.files.stat(SnapshotDirectory.mark(name)) != nil {
             throw BackupError(.refused, "\(name): is being written by another writer")
         }
         if catalog.orphans[name] != nil, try directory.files.stat(SnapshotDirectory.snapshot(name)) != nil {
-            throw BackupError(.refused, "\(directory.path(SnapshotDirectory.snapshot(name))): is there already")
+            throw BackupError(.refused, "\(directory.path(SnapshotDirectory.snapshot(name))): already exists")
         }
         // An interrupted removal may have left the mark of an earlier snapshot of this name.
         if catalog.owned.contains(name) { try directory.files.remove([SnapshotDirectory.owner(name)]) }
@@ -120,7 +120,7 @@ final class FileSnapshotWriter: SnapshotWriter {
         let (files, hash) = (self.directory.files, state.hash)
         guard SavedSnapshot.imageSize(ofFile: hash.count) != nil else {
             throw BackupError(
-                .incomplete, "\(self.name): the stream broke off after \(hash.count) bytes, before the hash that ends it")
+                .incomplete, "\(self.name): the stream ended after \(hash.count) bytes, before its hash")
         }
         let (file, mark) = (SnapshotDirectory.snapshot(self.name), SnapshotDirectory.mark(self.name))
         let path = self.directory.path(file)
@@ -128,7 +128,7 @@ final class FileSnapshotWriter: SnapshotWriter {
         do throws(BackupError) {
             sha256 = try hash.check(path)
         } catch {
-            throw BackupError(.incomplete, "\(self.name): the stream broke off or was damaged on its way: \(error.message)")
+            throw BackupError(.incomplete, "\(self.name): the stream was truncated or damaged in transit: \(error.message)")
         }
         // It says who writes, so that two who write the same name do not take each other's for their own.
         let writer = "\(self.name) of \(labels.cluster), \(labels.uid), taken at \(labels.takenAt.exact): is being written\n"
@@ -166,7 +166,7 @@ final class FileSnapshotWriter: SnapshotWriter {
             let bytes = manifest.encoded()
             let path = self.directory.path(SnapshotDirectory.manifest(self.name))
             guard try SnapshotManifest(decoding: bytes, of: path, uri: manifest.uri) == manifest else {
-                throw BackupError(.refused, "\(self.name): its labels cannot be written down: \(labels)")
+                throw BackupError(.refused, "\(self.name): its labels cannot be stored: \(labels)")
             }
             try files.put(SnapshotDirectory.mark(self.name), bytes, if: .always)
             // Whoever removes the one before from here on sees in the mark that it is followed, and keeps a record of it.

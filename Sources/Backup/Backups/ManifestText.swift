@@ -101,7 +101,7 @@ package struct FieldReader {
     }
 
     package func error(_ field: String) -> BackupError {
-        BackupError(.damaged, "\(self.path): field \(field) is missing or not what it should be")
+        BackupError(.damaged, "\(self.path): field \(field) is missing or invalid")
     }
 
     package func text(_ field: String) throws(BackupError) -> String {

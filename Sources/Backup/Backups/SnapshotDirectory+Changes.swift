@@ -49,7 +49,7 @@ extension SnapshotDirectory {
                 if let manifest { followed.append(manifest.previous) }
             } catch {
                 guard try self.files.stat(Self.mark(name)) == nil else { throw error }
-                throw BackupError(.conflict, "\(self.path(Self.manifest(name))): was written meanwhile")
+                throw BackupError(.conflict, "\(self.path(Self.manifest(name))): was written concurrently")
             }
         }
         return followed

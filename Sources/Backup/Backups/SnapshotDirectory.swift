@@ -141,7 +141,7 @@ package struct SnapshotDirectory: Sendable {
             if try self.isOnItsWay(name) {
                 catalog.isMoving = true
             } else {
-                catalog.damaged[Self.snapshot(name)] = "no manifest describes it: it was put here by other means"
+                catalog.damaged[Self.snapshot(name)] = "it has no manifest, so it was not written by Quorate"
             }
         }
         try self.checkChain(&catalog)
@@ -186,7 +186,7 @@ package struct SnapshotDirectory: Sendable {
             var snapshot = files[Self.snapshot(name)]
             if snapshot?.tag ?? "" == "" { snapshot = try self.files.stat(Self.snapshot(name)) }
             guard let snapshot else {
-                throw BackupError(.damaged, "\(self.path(Self.snapshot(name))): is missing, though its manifest is here")
+                throw BackupError(.damaged, "\(self.path(Self.snapshot(name))): is missing, although its manifest is here")
             }
             guard snapshot.size == manifest.sizeBytes else {
                 let path = self.path(Self.snapshot(name))
@@ -249,7 +249,7 @@ package struct SnapshotDirectory: Sendable {
                     continue
                 }
                 catalog.damaged[file] =
-                    "is missing, though \(link.manifest.name) follows it and it was not removed by retention"
+                    "is missing, although \(link.manifest.name) follows it and it was not removed by retention"
                 continue
             }
             catalog.whole.removeAll { $0 == name }

@@ -28,7 +28,7 @@ public struct SnapshotLocation: Sendable, Hashable {
         }
         guard let path = try Self.path(of: text) else { return SnapshotLocation(path: try Self.checked(text[...], text)) }
         guard path.hasPrefix("/") else {
-            throw BackupError(.refused, "\(text): a file URI names an absolute path of this machine: file:///…")
+            throw BackupError(.refused, "\(text): a file URI names an absolute path of this host: file:///…")
         }
         return SnapshotLocation(path: try Self.checked(path[...], text))
     }
@@ -47,7 +47,7 @@ public struct SnapshotLocation: Sendable, Hashable {
         let (decoded, isValid) = PercentEncoding.decode(rest.utf8)
         guard isValid else { throw BackupError(.refused, "\(text): % must be followed by two hexadecimal digits") }
         guard let path = String(validating: decoded, as: UTF8.self) else {
-            throw BackupError(.refused, "\(text): the path is not UTF-8")
+            throw BackupError(.refused, "\(text): the path is not valid UTF-8")
         }
         return path
     }
@@ -140,7 +140,7 @@ public struct SnapshotLocation: Sendable, Hashable {
         else { return found }
         guard manifest.sizeBytes == size, manifest.sha256 == hash, manifest.contents == contents else {
             throw BackupError(
-                .damaged, "\(self.path): is a whole snapshot, but does not match its manifest: its hash is \(hash)")
+                .damaged, "\(self.path): is an intact snapshot, but does not match its manifest: its hash is \(hash)")
         }
         return manifest
     }

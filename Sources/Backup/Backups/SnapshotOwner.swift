@@ -99,7 +99,7 @@ extension SnapshotStore {
     /// - Throws: ``BackupError/Code/refused`` if it belongs to another cluster or term.
     public func claimed(by owner: SnapshotOwner) async throws(BackupError) -> any SnapshotStore {
         if let conflict = try await self.conflict(of: owner, among: try await self.list().snapshots, claiming: true) {
-            throw BackupError(.refused, "the backup store is not written, because \(conflict)")
+            throw BackupError(.refused, "the backup store is not written to, because \(conflict)")
         }
         return self.fenced(for: owner.writer)
     }

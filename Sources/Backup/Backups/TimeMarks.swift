@@ -76,10 +76,11 @@ package enum TimeMarkText {
             guard let mark = self.parse(bytes[start..<end]) else {
                 // Only the last line can have been torn, and then nothing but zeros or its own rest follows.
                 if bytes[end...].dropFirst().allSatisfy({ $0 == 0 }) { break }
-                throw BackupError(.damaged, "\(path): at byte \(start): this is not a time mark")
+                throw BackupError(.damaged, "\(path): at byte \(start): this is not a timestamp record")
             }
             if let last = marks.last, mark.index < last.index {
-                throw BackupError(.damaged, "\(path): at byte \(start): the mark's index \(mark.index) is below that before it")
+                throw BackupError(
+                    .damaged, "\(path): at byte \(start): the record's index \(mark.index) is lower than the previous one")
             }
             marks.append(mark)
             start = end + 1

@@ -48,8 +48,8 @@ public struct KineFile: Sendable, Hashable {
         if before[1] == nil, hasIndex {
             throw KineTableError(
                 .damaged, self.path,
-                "\(self.log) is missing, and holds the latest writes: \(self.index) shows that it existed; put it beside the "
-                    + "file"
+                "\(self.log) is missing, and holds the latest writes: \(self.index) shows that it existed; put it "
+                    + "next to the file"
             )
         }
         let total = before.reduce(0) { $0 + ($1?.size ?? 0) }

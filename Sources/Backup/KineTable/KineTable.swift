@@ -67,7 +67,7 @@ public final class KineTable {
         let problems = try file.texts("PRAGMA quick_check('kine')")
         guard problems == ["ok"] else {
             throw KineTableError(
-                .damaged, source, "SQLite finds damage: \(problems.first ?? "it says nothing"); name another copy of it")
+                .damaged, source, "SQLite reports damage: \(problems.first ?? "no details"); use another copy")
         }
         self.revision = try file.number("SELECT MAX(id) FROM kine")
         self.compactRevision = try file.number("SELECT MAX(prev_revision) FROM kine WHERE name = 'compact_rev_key'")

@@ -88,7 +88,7 @@ extension KineTableError {
         switch code & 0xFF {
         case SQLITE_ERROR: self.init(.otherSchema, source, "SQLite says: \(text)")
         case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_FORMAT, SQLITE_TOOBIG:
-            self.init(.damaged, source, "SQLite cannot read it: \(text); name another copy of it")
+            self.init(.damaged, source, "SQLite cannot read it: \(text); use another copy")
         default: self.init(.disk, source, "SQLite cannot read a copy of it: \(text)")
         }
     }

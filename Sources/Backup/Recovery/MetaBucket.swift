@@ -16,7 +16,7 @@ struct MetaBucket {
 
     init(_ file: BoltFile) throws(BoltError) {
         guard let bucket = try file.root.bucket("meta") else {
-            throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"meta\": this is not a database of etcd")
+            throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"meta\": this is not an etcd database")
         }
         if let entry = try bucket.entry("consistent_index") { self.consistentIndex = try Self.number(entry, file.path) }
         if let entry = try bucket.entry("term") { self.term = try Self.number(entry, file.path) }

@@ -69,7 +69,7 @@ public enum SnapshotInspector {
         // Its rows count differently before and after the compacted revision, so that comes first.
         let meta = try MetaBucket(file)
         for name in ["key", "members"] where try file.root.bucket(name) == nil {
-            throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"\(name)\": this is not a database of etcd")
+            throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"\(name)\": this is not an etcd database")
         }
         var rows = KeyRows(file: file.path, meta: meta)
         var members: [String] = []
@@ -115,7 +115,7 @@ public enum SnapshotInspector {
 private func memberID(_ entry: BoltEntry, of file: String) throws(BoltError) -> String {
     let name = String(decoding: entry.key, as: UTF8.self)
     guard let id = describedID(Array(entry.value)), String(id, radix: 16) == name else {
-        throw BoltError(file: file, offset: entry.valueOffset, what: "member \(name) is not described by JSON with its id")
+        throw BoltError(file: file, offset: entry.valueOffset, what: "member \(name) is not described by JSON with its ID")
     }
     return name
 }

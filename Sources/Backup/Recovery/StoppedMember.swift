@@ -54,7 +54,7 @@ public struct StoppedMember {
     public init(_ directory: String, disk: any Disk) throws(RecoveryError) {
         let source = try RecoverySource.open(directory, disk: disk)
         guard let database = source.database, let wal = source.log, let snap = source.snap else {
-            throw RecoveryError(.notFound, directory, "this is not a whole data directory: it lacks the database or the log")
+            throw RecoveryError(.notFound, directory, "this is not a complete data directory: it lacks the database or the WAL")
         }
         self.disk = disk
         self.database = database
@@ -124,7 +124,7 @@ public struct StoppedMember {
         guard self.index > last.index else { return last.index }
         guard let term = self.log.term(at: self.index), self.log.state.term > 0 else {
             throw RecoveryError(
-                .unreachable, self.wal, "entry \(self.index), which the database has applied last, is not in the log")
+                .unreachable, self.wal, "entry \(self.index), the last that the database has applied, is not in the WAL")
         }
         let (voters, learners) = (self.current.members.filter { !$0.isLearner }, self.current.members.filter(\.isLearner))
         let confState = self.confState ?? ConfState(voters: voters.map(\.id), learners: learners.map(\.id))

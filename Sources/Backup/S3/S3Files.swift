@@ -84,7 +84,7 @@ public final class S3Files: BackupFiles {
             take(page)
             guard let next = page.next else { return }
             guard next != token else {
-                throw BackupError(.unavailable, "\(self.uri): LIST: the store answers with the same page again and again")
+                throw BackupError(.unavailable, "\(self.uri): LIST: the store keeps returning the same page")
             }
             token = next
         }
@@ -116,7 +116,7 @@ public final class S3Files: BackupFiles {
         response = try self.client.call(request, accepting: ["NoSuchKey"])
         if response.code == "NoSuchKey" { return nil }
         guard let size = response.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
-            throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store's answer has no size")
+            throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store's response has no size")
         }
         return try self.file(name, size, response)
     }
@@ -124,7 +124,7 @@ public final class S3Files: BackupFiles {
     /// What an answer says of a file.
     func file(_ name: String, _ size: Int64, _ response: S3Response) throws(BackupError) -> BackupFile {
         guard let tag = response.tag ?? response.document?["ETag"].map(unquoted), !tag.isEmpty else {
-            throw BackupError(.unavailable, "\(self.uri)/\(name): the store's answer has no ETag")
+            throw BackupError(.unavailable, "\(self.uri)/\(name): the store's response has no ETag")
         }
         let modified = response.headers["last-modified"].flatMap { Timestamp(httpDate: $0) } ?? response.date ?? self.client.now
         return BackupFile(name: name, size: size, modified: modified.wholeSeconds, tag: tag)
@@ -225,7 +225,7 @@ public final class S3Files: BackupFiles {
             return isConditional ? try self.find(name, [piece], tries: tries) : nil
         }
         guard response.code.isEmpty else {
-            let what = condition == .absent ? "there is one already" : "somebody else has changed it"
+            let what = condition == .absent ? "it already exists" : "it was changed concurrently"
             throw BackupError(.conflict, "\(self.client.uri(request.key)): PUT: \(what)")
         }
         return try self.file(name, Int64(body.count), response)

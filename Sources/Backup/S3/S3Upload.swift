@@ -82,7 +82,7 @@ final class S3Upload: BackupUpload {
         request.hashes = hashes
         let response = try client.call(request)
         guard let tag = response.headers["etag"] else {
-            throw BackupError(.unavailable, "\(client.uri(request.key)): \(request.action): the store's answer has no ETag")
+            throw BackupError(.unavailable, "\(client.uri(request.key)): \(request.action): the store's response has no ETag")
         }
         return Part(number: number, tag: tag, content: .init(size: body.count, sha256: hashes.sha256))
     }
@@ -149,7 +149,7 @@ final class S3Upload: BackupUpload {
     }
 
     private var conflict: BackupError {
-        BackupError(.conflict, "\(self.client.uri(self.key)): completing an upload: there is one already")
+        BackupError(.conflict, "\(self.client.uri(self.key)): completing an upload: the object already exists")
     }
 
     func abandon() {

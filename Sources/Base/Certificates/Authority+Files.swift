@@ -25,10 +25,10 @@ extension Authority {
             throw CertificateError("\(paths.key): is not the key of the certificate in \(paths.certificate)")
         }
         guard own.mayIssue else {
-            throw CertificateError("\(paths.certificate): cannot issue certificates: name the authority's own certificate")
+            throw CertificateError("\(paths.certificate): cannot issue certificates: give the CA's own certificate")
         }
         let facts = CertificateFacts(own)
-        guard facts.ends > now else { throw CertificateError("\(paths.certificate): the authority expired at \(facts.ends)") }
+        guard facts.ends > now else { throw CertificateError("\(paths.certificate): the CA expired at \(facts.ends)") }
         let text: String
         do { text = try own.serializeAsPEM().pemString + "\n" } catch {
             throw CertificateError("\(paths.certificate): cannot be written: \(error)")

@@ -37,7 +37,7 @@ public struct Authority: Sendable {
         let key = P256.Signing.PrivateKey()
         self.key = .init(key)
         self.privateKey = [UInt8](key.rawRepresentation)
-        (self.own, self.certificate) = try Self.made("the authority") {
+        (self.own, self.certificate) = try Self.made("the CA") {
             let subject = try DistinguishedName { CommonName(name) }
             return try Certificate(
                 version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: .init(key.publicKey),
@@ -50,7 +50,7 @@ public struct Authority: Sendable {
     /// Reads back what ``certificate`` and ``privateKey`` gave.
     public init(certificate: String, privateKey: [UInt8]) throws(CertificateError) {
         self.certificate = certificate
-        self.own = try PEM.certificates(certificate, "the authority's certificate")[0]
+        self.own = try PEM.certificates(certificate, "the CA's certificate")[0]
         self.privateKey = privateKey
         do {
             self.key =
@@ -58,7 +58,7 @@ public struct Authority: Sendable {
                 ? .init(try P256.Signing.PrivateKey(rawRepresentation: privateKey))
                 : try .init(pemEncoded: String(decoding: privateKey, as: UTF8.self))
         } catch {
-            throw CertificateError("the authority's key cannot be read: \(error)")
+            throw CertificateError("the CA's key cannot be read: \(error)")
         }
         self.facts = CertificateFacts(self.own)
     }
@@ -141,7 +141,7 @@ public struct Authority: Sendable {
             let certificate = try make()
             return (certificate, try certificate.serializeAsPEM().pemString + "\n")
         } catch {
-            throw CertificateError("\(what) cannot be made: \(error)")
+            throw CertificateError("\(what) cannot be created: \(error)")
         }
     }
 }

@@ -9,15 +9,15 @@ public enum HandshakeFailure {
         self.find(
             error,
             [
-                ("CERTIFICATE_REQUIRED", "it lets in only clients that show a certificate"),
-                ("ALERT_UNKNOWN_CA", "it does not trust the authority of the certificate that was shown"),
-                ("CERTIFICATE_EXPIRED", "the certificate that was shown has expired"),
-                ("CERTIFICATE_REVOKED", "the certificate that was shown is revoked"),
-                ("BAD_CERTIFICATE", "it refused the certificate that was shown, or wants one and got none; its log says why"),
-                ("CERTIFICATE_UNKNOWN", "it refused the certificate that was shown; its log says why"),
-                ("HANDSHAKE_FAILURE", "it refused the connection: no cipher suite in common, or no certificate was shown"),
-                ("WRONG_VERSION_NUMBER", "it does not speak TLS on this port"),
-                ("HTTP_REQUEST", "it does not speak TLS on this port"),
+                ("CERTIFICATE_REQUIRED", "it requires a client certificate"),
+                ("ALERT_UNKNOWN_CA", "it does not trust the CA of the client certificate"),
+                ("CERTIFICATE_EXPIRED", "the client certificate has expired"),
+                ("CERTIFICATE_REVOKED", "the client certificate is revoked"),
+                ("BAD_CERTIFICATE", "it refused the client certificate, or requires one; its log has the reason"),
+                ("CERTIFICATE_UNKNOWN", "it refused the client certificate; its log has the reason"),
+                ("HANDSHAKE_FAILURE", "it refused the connection: there is no common cipher suite, or no client certificate"),
+                ("WRONG_VERSION_NUMBER", "it does not use TLS on this port"),
+                ("HTTP_REQUEST", "it does not use TLS on this port"),
             ])
     }
 
@@ -29,12 +29,12 @@ public enum HandshakeFailure {
         let known = self.find(
             error,
             [
-                ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "it showed no certificate"),
-                ("HTTP_REQUEST", "it does not speak TLS, and nothing else is served here"),
-                ("WRONG_VERSION_NUMBER", "it does not speak TLS, and nothing else is served here"),
-                ("UNSUPPORTED_PROTOCOL", "it speaks no version of TLS that is allowed here"),
+                ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "it presented no certificate"),
+                ("HTTP_REQUEST", "it does not use TLS, which is required here"),
+                ("WRONG_VERSION_NUMBER", "it does not use TLS, which is required here"),
+                ("UNSUPPORTED_PROTOCOL", "it supports no TLS version that is allowed here"),
                 ("NO_SHARED_CIPHER", "it has no cipher suite that is allowed here"),
-                ("ALERT_UNKNOWN_CA", "it does not trust the authority of this member's certificate"),
+                ("ALERT_UNKNOWN_CA", "it does not trust the CA of this member's certificate"),
                 ("ALERT_CERTIFICATE", "it does not accept this member's certificate"),
                 ("ALERT_BAD_CERTIFICATE", "it does not accept this member's certificate"),
             ])

@@ -102,7 +102,7 @@ final class ClientHandshake: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        let reason = HandshakeFailure.reason(error) ?? (error is NIOSSLError ? "no agreement on TLS: \(error)" : nil)
+        let reason = HandshakeFailure.reason(error) ?? (error is NIOSSLError ? "TLS negotiation failed: \(error)" : nil)
         self.promise.fail(reason.map { CertificateError($0) } ?? error)
         context.close(promise: nil)
     }

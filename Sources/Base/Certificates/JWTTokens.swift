@@ -16,12 +16,12 @@ public struct JWTTokens: Sendable {
         let options = try Self.options(of: setting)
         guard let method = options["sign-method"].flatMap(TokenMethod.init) else {
             let all = TokenMethod.allCases.map(\.rawValue).joined(separator: ", ")
-            throw CertificateError("--auth-token jwt: sign-method is to be one of \(all)")
+            throw CertificateError("--auth-token jwt: sign-method must be one of \(all)")
         }
         self.method = method.rawValue
         let ttl = options["ttl", default: ""]
         guard let lifetime = goDuration(ttl.isEmpty ? "5m" : ttl) else {
-            throw CertificateError("--auth-token jwt: ttl is to be a duration such as 10m")
+            throw CertificateError("--auth-token jwt: ttl must be a duration such as 10m")
         }
         self.lifetime = lifetime
         func file(_ option: String) throws(CertificateError) -> TokenKey.File? {
@@ -67,10 +67,10 @@ public struct JWTTokens: Sendable {
         for part in parts.dropFirst() {
             let pair = part.split(separator: "=", omittingEmptySubsequences: false)
             guard pair.count == 2 else {
-                throw CertificateError("--auth-token jwt: expected options such as ttl=10m, with commas between")
+                throw CertificateError("--auth-token jwt: expected comma-separated options such as ttl=10m")
             }
             guard options.updateValue(String(pair[1]), forKey: String(pair[0])) == nil else {
-                throw CertificateError("--auth-token jwt: \(pair[0]) is there twice")
+                throw CertificateError("--auth-token jwt: \(pair[0]) is given twice")
             }
         }
         return options

@@ -37,14 +37,14 @@ public struct JoinToken: Sendable, CustomStringConvertible {
         // Every character is compared, so that the time taken tells nothing.
         let difference = zip(self.proof.utf8, expected.utf8).reduce(0) { $0 | ($1.0 ^ $1.1) }
         guard difference == 0, self.proof.utf8.count == expected.utf8.count else {
-            return "the token was not made by this controller"
+            return "the token was not issued by this controller"
         }
-        return now.seconds < self.ends ? nil : "the token has expired: quorate host token makes another"
+        return now.seconds < self.ends ? nil : "the token has expired: get a new one with quorate host token"
     }
 
     /// - Parameter certificate: PEM.
     public static func fingerprint(of certificate: String) -> String {
-        let bytes = (try? PEM.certificates(certificate, "the authority").first?.serializeAsPEM().derBytes) ?? []
+        let bytes = (try? PEM.certificates(certificate, "the CA").first?.serializeAsPEM().derBytes) ?? []
         return hexadecimal(SHA256.hash(data: bytes))
     }
 

@@ -23,7 +23,8 @@ enum PEM {
             throw CertificateError("\(source): holds no private key (PEM)")
         }
         guard block.discriminator != "ENCRYPTED PRIVATE KEY" else {
-            throw CertificateError("\(source): the private key has a password; store it without one, as etcd needs it too")
+            throw CertificateError(
+                "\(source): the private key is encrypted; store it without a password, as etcd also requires")
         }
         return block
     }

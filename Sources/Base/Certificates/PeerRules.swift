@@ -28,9 +28,9 @@ struct PeerRules: Sendable {
     /// - Parameter chain: The certificates that the other side showed, its own first.
     /// - Returns: Why it is refused; nil when it is accepted.
     func refusal(of chain: [Certificate]) async -> CertificateError? {
-        guard let leaf = chain.first else { return CertificateError("no certificate was shown") }
+        guard let leaf = chain.first else { return CertificateError("no certificate was presented") }
         // Each is a way to try.
-        guard chain.count <= 16 else { return CertificateError("\(chain.count) certificates were shown; the limit is 16") }
+        guard chain.count <= 16 else { return CertificateError("\(chain.count) certificates were presented; the limit is 16") }
         let facts = CertificateFacts(leaf)
         let who = "the certificate of \"\(facts.name)\""
         if let revoked, chain.contains(where: revoked.holds) { return CertificateError("\(who) is revoked") }
@@ -43,7 +43,7 @@ struct PeerRules: Sendable {
                 "\(who) is not for \(address), where the connection comes from; it is for \(Self.names(leaf))")
         case .couldNotValidate(let failures):
             guard let failure = failures.first else {
-                return CertificateError("\(who) was issued by \"\(facts.issuer)\", which is not among the trusted authorities")
+                return CertificateError("\(who) was issued by \"\(facts.issuer)\", which is not among the trusted CAs")
             }
             return CertificateError("\(who) \(failure.policyFailureReason)")
         }
@@ -86,9 +86,9 @@ private struct PeerPolicy: VerifierPolicy {
         let now = SystemClock().now()
         for (number, certificate) in chain.enumerated() {
             let facts = CertificateFacts(certificate)
-            let whose = number == 0 ? "" : "is by \"\(facts.name)\", whose own "
-            if facts.ends < now { return "\(whose)ended at \(facts.ends)" }
-            if facts.begins > now { return "\(whose)begins only at \(facts.begins): is a clock wrong?" }
+            let whose = number == 0 ? "" : "was issued by \"\(facts.name)\", whose own certificate "
+            if facts.ends < now { return "\(whose)expired at \(facts.ends)" }
+            if facts.begins > now { return "\(whose)is not valid before \(facts.begins): check the clocks" }
         }
         return nil
     }

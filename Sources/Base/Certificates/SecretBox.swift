@@ -20,7 +20,7 @@ public struct SecretBox: Sendable {
                 bytes = try Self.make(path, disk)
             } else {
                 throw DiskError(
-                    operation: "read", path: path, code: 0, reason: "is missing: copy it from the controller that made it")
+                    operation: "read", path: path, code: 0, reason: "is missing: copy it from the controller that created it")
             }
         } catch {
             throw CertificateError("the key file \(error)")
@@ -46,8 +46,8 @@ public struct SecretBox: Sendable {
         } catch {
             throw CertificateError(
                 """
-                \(self.path) is not the key file that the authority's key of \(context) was encrypted with: copy that file \
-                from the controller that made it
+                \(self.path) is not the key file that encrypted the CA key of \(context): copy that file from the controller \
+                that created it
                 """)
         }
     }

@@ -96,7 +96,7 @@ public final class ServerSecurity: Sendable {
     func refusal(ofResumed certificate: NIOSSLCertificate?) -> CertificateError? {
         guard self.rules.requiresCertificate else { return nil }
         guard let bytes = try? certificate?.toDERBytes(), let certificate = try? Certificate(derEncoded: bytes) else {
-            return CertificateError("it showed no certificate")
+            return CertificateError("it presented no certificate")
         }
         return PeerRules.refusal(ofResumed: certificate)
     }

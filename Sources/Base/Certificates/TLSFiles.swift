@@ -70,7 +70,7 @@ struct TLSMaterial: Sendable {
     init(certificate: String?, key: String?, authorities: String?) throws(CertificateError) {
         if let certificate, let key { try self.use(certificate: certificate, "the certificate", key: key, "the key") }
         self.authorities = try authorities.map { text throws(CertificateError) in
-            try PEM.certificates(text, "the authorities")
+            try PEM.certificates(text, "the CAs")
         }
     }
 

@@ -28,41 +28,41 @@ package struct AdoptionFinding: Sendable, Hashable {
     private static func health(_ old: OldCluster) -> [Self] {
         var found: [Self] = []
         if old.leader == nil || old.tolerance < 0 {
-            let response = "\(old.voters.count { $0.answers }) of \(Human.count(old.voters.count, "voting member")) answer"
+            let response = "\(old.voters.count { $0.answers }) of \(Human.count(old.voters.count, "voting member")) respond"
             found.append(
                 .obstacle(
-                    "It shows no quorum from here: \(response).", "Bring its members back, or restore it first."))
+                    "It has no quorum as seen from here: \(response).", "Bring its members back, or restore it first."))
         }
         for alarm in old.alarms where alarm.alarm != .none {
             let member = old.members.first { $0.entry.id == alarm.memberID }?.name ?? String(alarm.memberID, radix: 16)
             found.append(
                 alarm.alarm == .noSpace
                     ? .obstacle(
-                        "\(member) has the alarm NOSPACE: etcd takes no writes.",
+                        "\(member) has a NOSPACE alarm, so etcd refuses writes.",
                         "Compact and defragment it, then:  etcdctl alarm disarm")
                     : .obstacle(
-                        "\(member) has the alarm CORRUPT: its data is not that of the others, and a new member could copy it.",
+                        "\(member) has a CORRUPT alarm: its data differs from the others', and a new member could copy it.",
                         "Replace that member with etcdctl first."))
         }
         for member in old.members where member.entry.name.isEmpty {
             found.append(
                 .obstacle(
-                    "The member \(member.name) was added and has never started: somebody is changing the cluster.",
+                    "The member \(member.name) was added but has never started, so someone is changing the cluster.",
                     "Start it, or:  etcdctl member remove \(member.name)"))
         }
         for member in old.members where !member.entry.name.isEmpty && member.entry.isLearner {
             found.append(
-                .warning("\(member.name) is a learner.", "It is removed like the others; nothing is lost with it."))
+                .warning("\(member.name) is a learner.", "It is removed like the others, and no data is lost."))
         }
         for member in old.members where !member.entry.name.isEmpty && !member.answers {
             found.append(
                 .warning(
-                    "\(member.name) does not answer: \(member.failure ?? "nobody knows why").",
-                    "Bring it back first if you can: until it is replaced, fewer members may fail."))
+                    "\(member.name) does not respond: \(member.failure ?? "the cause is unknown").",
+                    "Bring it back first if you can: until it is replaced, the cluster tolerates fewer failures."))
         }
         if old.members.count > 9 {
             found.append(
-                .obstacle("It has \(old.members.count) members; a cluster of Quorate has 9 at most.", "Remove some first."))
+                .obstacle("It has \(old.members.count) members, and Quorate supports at most 9.", "Remove some first."))
         }
         return found
     }
@@ -72,20 +72,20 @@ package struct AdoptionFinding: Sendable, Hashable {
         guard let lowest = releases.first else { return [] }
         if releases.count > 1 {
             let list = releases.map(\.description).joined(separator: " and ")
-            return [.obstacle("Its members run etcd \(list): an upgrade is under way.", "Finish that first.")]
+            return [.obstacle("Its members run etcd \(list): an upgrade is in progress.", "Finish that first.")]
         }
         if lowest < .init("3.4") {
-            return [.obstacle("etcd \(lowest) has no learners.", "Upgrade it to 3.4 or later first.")]
+            return [.obstacle("etcd \(lowest) does not support learners.", "Upgrade it to 3.4 or later first.")]
         }
         if lowest > .init("3.7") {
-            return [.obstacle("This release of Quorate does not know etcd \(lowest).", "Use a later one.")]
+            return [.obstacle("This version of Quorate does not support etcd \(lowest).", "Upgrade Quorate.")]
         }
         let frail = old.versions.filter(EtcdRelease.mayLoseEntries)
         guard let first = frail.first else { return [] }
         return [
             .warning(
                 "etcd \(first) can lose entries when it is killed under load.",
-                "Do not kill its members; new ones are of another release, unless the spec names this one.")
+                "Do not kill its members. New members run another version, unless the spec names this one.")
         ]
     }
 
@@ -94,17 +94,18 @@ package struct AdoptionFinding: Sendable, Hashable {
         let (clients, peers) = (old.members.flatMap(\.entry.clientURLs), old.members.flatMap(\.entry.peerURLs))
         let hasSecurePeers = peers.contains { $0.hasPrefix("https://") }
         if hasSecurePeers, peers.contains(where: { $0.hasPrefix("http://") }) {
-            found.append(.obstacle("Some members have TLS between them, and some do not.", "Finish that change first."))
+            found.append(.obstacle("Only some members use peer TLS.", "Finish that change first."))
         } else if hasSecurePeers, request.authority == nil, !request.isInPlace || AdoptionRequest.files("peer-", of: old) == nil
         {
             found.append(
                 .obstacle(
-                    "Its members show each other certificates, and new ones need some that they accept.",
-                    "Name their authority: --cacert FILE --authority-key FILE, as /etc/kubernetes/pki/etcd/ca.key of kubeadm."))
+                    "Its members use mutual TLS, so new members need certificates that they accept.",
+                    "Give their CA with --cacert FILE --authority-key FILE. With kubeadm, the key is "
+                        + "/etc/kubernetes/pki/etcd/ca.key."))
         } else if !hasSecurePeers, clients.contains(where: { $0.hasPrefix("https://") }) {
             found.append(
                 .obstacle(
-                    "Clients come over TLS, but members reach each other in clear text; a spec has both or none.",
+                    "Clients use TLS, but peers use plaintext. A spec has TLS for both or for neither.",
                     "Give the members https peer URLs first."))
         }
         found += Self.clientCertificates(old, request)
@@ -112,14 +113,14 @@ package struct AdoptionFinding: Sendable, Hashable {
         if request.passwordFile == nil {
             found.append(
                 .obstacle(
-                    "It asks for users, and only root may change its members.",
-                    "Name the password: --user root --password-file FILE"))
+                    "Authentication is enabled, and only root may change its members.",
+                    "Give the password: --user root --password-file FILE"))
         }
         if !clients.allSatisfy({ $0.hasPrefix("https://") }) {
             found.append(
                 .warning(
-                    "It has users and no TLS: root's password travels in clear text, as etcdctl's does.",
-                    "Add tls: {allowClearText: true} to the spec, and take allowClearText out once all clients come over TLS."))
+                    "It has authentication but no TLS, so the root password is sent in plaintext, as with etcdctl.",
+                    "Add tls: {allowClearText: true} to the spec, and remove allowClearText once all clients use TLS."))
         }
         return found
     }
@@ -128,11 +129,12 @@ package struct AdoptionFinding: Sendable, Hashable {
     private static func clientCertificates(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         let letsAnybodyIn = request.client == nil && old.members.contains { $0.endpoint?.hasPrefix("https://") == true }
         guard letsAnybodyIn, request.cluster(for: old, isApproved: false).spec.tls?.client == nil else { return [] }
-        let text = "Clients need no certificate of their own so far, and will need one."
+        let text = "Clients do not need a certificate now, but will need one."
         return [
             request.isInPlace
-                ? .obstacle(text, "Give the members --trusted-ca-file and their clients certificates first.")
-                : .warning(text, "Give them some before the last old member goes:  quorate certificates client \(request.name)")
+                ? .obstacle(text, "First set --trusted-ca-file on the members, and give their clients certificates.")
+                : .warning(
+                    text, "Issue them before the last old member is removed:  quorate certificates client \(request.name)")
         ]
     }
 
@@ -141,8 +143,8 @@ package struct AdoptionFinding: Sendable, Hashable {
         guard let place = request.place else {
             return [
                 .obstacle(
-                    "It seems to run on other machines, and the command does not say where the new members should run.",
-                    "--machines all, where machines joined; or --address ADDRESS, at which they reach the controller's machine."
+                    "It seems to run on other hosts, and the command does not say where the new members should run.",
+                    "Use --machines all for joined hosts, or --address ADDRESS with the address of the controller's host."
                 )
             ]
         }
@@ -156,13 +158,13 @@ package struct AdoptionFinding: Sendable, Hashable {
                 ? []
                 : [
                     .obstacle(
-                        "\(Self.names(far)) would not reach new members at \(address).",
-                        "--address takes the address by which other machines reach the controller's.")
+                        "\(Self.names(far)) could not reach new members at \(address).",
+                        "Give --address the address at which other hosts reach the controller's host.")
                 ]
         }
         return local.map { member in
             .obstacle(
-                "\(member.name) has the peer URL \(member.entry.peerURLs[0]), which other machines cannot reach.",
+                "\(member.name) has the peer URL \(member.entry.peerURLs[0]), which other hosts cannot reach.",
                 "etcdctl member update \(String(member.entry.id, radix: 16)) --peer-urls=http://ADDRESS:PORT")
         }
     }
@@ -171,16 +173,17 @@ package struct AdoptionFinding: Sendable, Hashable {
         var found: [Self] = []
         let dropped = AdoptedSettings(old).dropped.map { "--\($0)" }.joined(separator: ", ")
         if !dropped.isEmpty {
-            let who = request.isInPlace ? "Members that replace these later" : "The new members"
+            let who = request.isInPlace ? "Their future replacements" : "The new members"
             found.append(
-                .warning("\(who) do not get \(dropped).", "Add what you need to spec.options.extraArgs, in a spec file."))
+                .warning("\(who) will not get \(dropped).", "Add what you need to spec.options.extraArgs, in a spec file."))
         }
         let unread = old.members.filter { !$0.entry.name.isEmpty && $0.process?.settings.isEmpty != false }
         if !unread.isEmpty {
             found.append(
                 .warning(
                     "The flags of \(Self.names(unread)) cannot be read from here, and are not carried over.",
-                    "Compare them with the spec: above all --max-request-bytes, --max-txn-ops and --auto-compaction-retention.")
+                    "Compare them with the spec, especially --max-request-bytes, --max-txn-ops and "
+                        + "--auto-compaction-retention.")
             )
         }
         return found
@@ -193,7 +196,7 @@ package struct AdoptionFinding: Sendable, Hashable {
         if old.tenants.isOfK3s {
             found.append(
                 .obstacle(
-                    "k3s or RKE2 keeps its cluster here: their servers run etcd themselves, and end when it is removed.",
+                    "It is the datastore of k3s or RKE2, whose servers embed etcd and exit when their member is removed.",
                     "Start new members from a snapshot, and give the servers --datastore-endpoint."))
         }
         if !old.tenants.staticPods.isEmpty {
@@ -201,7 +204,8 @@ package struct AdoptionFinding: Sendable, Hashable {
             found.append(
                 .warning(
                     "kubeadm runs it, in \(pods): kubeadm join, reset and upgrade change its members.",
-                    "Run none of them meanwhile; then move /etc/kubernetes/manifests/etcd.yaml away on each machine."))
+                    "Do not run them during the adoption. Afterwards, move /etc/kubernetes/manifests/etcd.yaml "
+                        + "away on each host."))
         }
         let pods = old.members.filter {
             $0.entry.peerURLs.contains { url in url.hostOfURL.split(separator: ".").contains("svc") }
@@ -209,8 +213,8 @@ package struct AdoptionFinding: Sendable, Hashable {
         if !pods.isEmpty {
             found.append(
                 .warning(
-                    "\(Self.names(pods)) \(pods.count == 1 ? "runs" : "run") in pods of Kubernetes: an operator or a chart may "
-                        + "add members again that were removed.",
+                    "\(Self.names(pods)) \(pods.count == 1 ? "runs" : "run") in Kubernetes pods: an operator or a "
+                        + "chart may add removed members again.",
                     "Scale that operator to 0 first."))
         }
         for member in old.members {
@@ -218,7 +222,7 @@ package struct AdoptionFinding: Sendable, Hashable {
                 found.append(.obstacle("\(member.name): \(obstacle)", ""))
             } else if !request.isInPlace, let unit = member.process?.unit {
                 found.append(
-                    .warning("\(unit) starts \(member.name).", "Once it was removed:  systemctl disable --now \(unit)"))
+                    .warning("\(unit) starts \(member.name).", "After it is removed:  systemctl disable --now \(unit)"))
             }
         }
         return found
@@ -231,8 +235,8 @@ package struct AdoptionFinding: Sendable, Hashable {
         if !old.tenants.apiServers.isEmpty {
             found.append(
                 .warning(
-                    "Kubernetes' API servers at \(old.tenants.apiServers.joined(separator: ", ")) depend on it.",
-                    "Add the new members to their --etcd-servers before the last old one goes."))
+                    "The Kubernetes API servers at \(old.tenants.apiServers.joined(separator: ", ")) depend on it.",
+                    "Add the new members to their --etcd-servers before the last old member is removed."))
         }
         for member in old.members where !member.clients.isEmpty {
             found.append(

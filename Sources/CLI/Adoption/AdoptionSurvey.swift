@@ -35,7 +35,7 @@ package struct AdoptionSurvey: Sendable {
         let ids = Set(responses.map(\.header.clusterID)).sorted()
         guard ids.count == 1 else {
             let list = ids.map { String($0, radix: 16) }.joined(separator: ", ")
-            throw CommandError(.usage, "these endpoints are of several clusters, \(list): name those of one")
+            throw CommandError(.usage, "these endpoints belong to several clusters, \(list): give the endpoints of only one")
         }
         let connection = self.connect(given.filter { (try? $0.result.get()) != nil }.map(\.endpoint))
         var cluster = OldCluster(clusterID: first.header.clusterID, members: [])
@@ -64,7 +64,7 @@ package struct AdoptionSurvey: Sendable {
             _ = try await connection.range(RangeRequest(key: [0], limit: 1, keysOnly: true))
         } catch {
             guard error.needsUser else { return }
-            throw CommandError(.usage, "the cluster does not let root in with the password in --password-file: \(error)")
+            throw CommandError(.usage, "the cluster rejects the root password in --password-file: \(error)")
         }
     }
 
@@ -114,14 +114,14 @@ package struct AdoptionSurvey: Sendable {
             let urls = entry.clientURLs.filter { isHere || !$0.hostOfURL.isLoopback }
             let others = own == nil ? await self.statuses(of: urls) : []
             if own == nil, urls.isEmpty, !entry.clientURLs.isEmpty {
-                member.failure = "\(entry.clientURLs[0]) cannot be reached from here, so name it in --endpoints as well"
+                member.failure = "\(entry.clientURLs[0]) is unreachable from here, so add a reachable URL to --endpoints"
             }
             for response in [own].compactMap(\.self) + others {
                 switch response.result {
                 // A URL such as http://localhost:2379 may lead to another member from here.
                 case .success(let status) where status.header.memberID == entry.id && status.header.clusterID == cluster:
                     if member.status == nil { (member.endpoint, member.status) = (response.endpoint, status) }
-                case .success: member.failure = member.failure ?? "another member answers at \(response.endpoint)"
+                case .success: member.failure = member.failure ?? "another member responds at \(response.endpoint)"
                 case .failure(let error): member.failure = member.failure ?? "\(response.endpoint): \(error)"
                 }
             }
@@ -187,14 +187,14 @@ package struct AdoptionSurvey: Sendable {
         }
         return CommandError(
             .failed,
-            (["no endpoint answers as a member of etcd:"] + reasons + [
-                "  Members with TLS need https://, --cacert, and most often --cert and --key, as etcdctl does."
+            (["no endpoint responds as an etcd member:"] + reasons + [
+                "  Members with TLS need https://, --cacert, and usually --cert and --key, as with etcdctl."
             ]).joined(separator: "\n"))
     }
 
     private static func refusal(_ error: EtcdError) -> CommandError {
         error.needsUser
-            ? CommandError(.usage, "the cluster asks for a user (\(error)): --user root --password-file FILE")
+            ? CommandError(.usage, "the cluster requires authentication (\(error)): give --user root --password-file FILE")
             : CommandError(.failed, "the cluster does not report its status: \(error)")
     }
 }

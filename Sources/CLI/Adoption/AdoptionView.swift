@@ -6,12 +6,12 @@ internal import YAML
 /// What a look at a running cluster found, for people.
 package enum AdoptionView {
     package static func report(_ old: OldCluster, _ findings: [AdoptionFinding], style: Style = .plain) -> [String] {
-        let tolerance = old.tolerance < 0 ? "no quorum" : "\(Human.count(old.tolerance, "member")) may fail"
+        let tolerance = old.tolerance < 0 ? "no quorum" : "\(Human.count(old.tolerance, "member")) can fail"
         let size = [Human.bytes(old.size), old.quota.map { "quota \(Human.bytes($0))" }].compactMap(\.self)
         let fields = [
-            ("Cluster id", old.id), ("Releases", old.versions.map { "etcd \($0)" }.joined(separator: ", ")),
+            ("Cluster ID", old.id), ("Releases", old.versions.map { "etcd \($0)" }.joined(separator: ", ")),
             ("Members", "\(old.members.count); \(tolerance)"), ("Size", size.joined(separator: ", ")),
-            ("Revision", String(old.revision)), ("TLS", Self.security(old)), ("Users", old.hasUsers ? "asked for" : "none"),
+            ("Revision", String(old.revision)), ("TLS", Self.security(old)), ("Users", old.hasUsers ? "enabled" : "none"),
             ("Alarms", old.alarms.isEmpty ? "none" : old.alarms.map { Self.text($0, old) }.joined(separator: ", ")),
         ]
         var table = TextTable(header: ["MEMBER", "ROLE", "VERSION", "SIZE", "CLIENT URL", "PEER URL"])
@@ -24,7 +24,7 @@ package enum AdoptionView {
             ]
         }
         var lines = fields.map { DescribeView.field($0.0, $0.1) } + [""] + table.lines(style: style, indent: 2)
-        for (title, isObstacle) in [("In the way", true), ("To know", false)] {
+        for (title, isObstacle) in [("Blockers", true), ("Notes", false)] {
             let some = findings.filter { $0.isObstacle == isObstacle }
             guard !some.isEmpty else { continue }
             lines += ["", style.paint(title, .bold)]
@@ -39,7 +39,7 @@ package enum AdoptionView {
     private static func security(_ old: OldCluster) -> String {
         func schemes(_ urls: [String]) -> String {
             let secure = urls.count { $0.hasPrefix("https://") }
-            return secure == 0 ? "no" : secure == urls.count ? "yes" : "in part"
+            return secure == 0 ? "no" : secure == urls.count ? "yes" : "mixed"
         }
         let (clients, peers) = (old.members.flatMap(\.entry.clientURLs), old.members.flatMap(\.entry.peerURLs))
         return "for clients \(schemes(clients)), between members \(schemes(peers))"

@@ -9,18 +9,19 @@ package enum ReleaseView {
         let name = cluster.metadata.name
         if cluster.spec.runtime.kubernetes != nil {
             return
-                "\(name) runs in pods, which nothing starts without a controller: restore a snapshot elsewhere instead"
+                "\(name) runs in pods, which cannot start without the operator: restore a snapshot elsewhere instead"
         }
         if cluster.metadata.deletionTimestamp != nil { return "\(name) is being deleted" }
         if cluster.condition("Adopting")?.status == .true {
-            return "\(name) is still being adopted: wait until its old members are gone, or delete it to turn back"
+            return "\(name) is still being adopted: wait until its old members are removed, or delete it to withdraw "
+                + "the adoption"
         }
         let down = cluster.status.members.filter { $0.state != .ready || $0.pid == nil }.map(\.name)
         guard !cluster.status.members.isEmpty, down.isEmpty else {
             let who =
                 down.isEmpty
                 ? "it has no members" : "\(down.joined(separator: ", ")) \(down.count == 1 ? "is" : "are") not ready"
-            return "\(name) is not whole: \(who). Whoever looks after it next should get a healthy cluster."
+            return "\(name) is not healthy: \(who). Its next operator should get a healthy cluster."
         }
         return nil
     }
@@ -36,17 +37,17 @@ package enum ReleaseView {
             ]
         }
         var lines = ["Releasing \(cluster.metadata.name) leaves these members running, with their data:", ""]
-        lines += table.lines(indent: 2) + ["", "From then on nobody but you"]
-        lines.append("  - starts members that end: that is for the systemd units that this command writes")
-        if cluster.spec.backup != nil { lines.append("  - takes snapshots and archives the log; those that are there stay") }
+        lines += table.lines(indent: 2) + ["", "From then on, it is up to you to:"]
+        lines.append("  - restart members that exit, with the systemd units that this command writes")
+        if cluster.spec.backup != nil { lines.append("  - take snapshots and archive the WAL; existing backups are kept") }
         if cluster.spec.maintenance.compaction != nil || cluster.spec.maintenance.defragmentation != nil {
-            lines.append("  - compacts and defragments: etcd has --auto-compaction-retention, and etcdctl defrag")
+            lines.append("  - compact and defragment, with etcd's --auto-compaction-retention and etcdctl defrag")
         }
         if let ends = cluster.status.tls?.certificateExpiry {
             lines.append(
-                "  - renews certificates: the first expires at \(ends), in \(Human.age(ends - now)). For more time raise")
+                "  - renew certificates: the first expires at \(ends), in \(Human.age(ends - now)). For more time, raise")
             lines.append(
-                "    spec.tls.certificateLifetime, and then:  quorate certificates rotate \(cluster.metadata.name)")
+                "    spec.tls.certificateLifetime, and then run:  quorate certificates rotate \(cluster.metadata.name)")
         }
         if cluster.status.members.contains(where: { !$0.host.isEmpty }) {
             lines.append("An agent keeps restarting members that exit: stop it before systemd takes them over.")
@@ -55,8 +56,11 @@ package enum ReleaseView {
     }
 
     package static func installation(_ units: [(unit: MemberUnit, pid: Int32)], from directory: String) -> [String] {
-        var lines = ["Written to \(directory). As root, one member after the other, each once the one before is healthy:"]
+        var lines = [
+            "Written to \(directory). Run this as root for one member at a time, and wait until it is healthy "
+                + "before the next:"
+        ]
         for (unit, pid) in units { lines += [""] + unit.installation(from: directory, pid: pid).map { "  \($0)" } }
-        return lines + ["", "The last line of each restarts the member under systemd. It can wait for the next boot."]
+        return lines + ["", "The last line for each member restarts it under systemd. It can wait until the next boot."]
     }
 }

@@ -19,7 +19,7 @@ extension MemberUnit {
             }
         }
         let refusal = CommandError(
-            .failed, "\(member.name) (pid \(pid)) cannot be read: run this as the user that it runs as, or as root")
+            .failed, "\(member.name) (pid \(pid)) cannot be inspected: run this as the member's user, or as root")
         let variables: [String]
         do throws(CommandError) { variables = try words("environ") } catch { throw refusal }
         guard let program = Self.link("/proc/\(pid)/exe"), let directory = Self.link("/proc/\(pid)/cwd") else { throw refusal }

@@ -10,7 +10,9 @@ struct ObjectTarget: Sendable, Hashable {
     /// - Parameter word: Nil or `all` for every kind; otherwise kinds with commas between them, or `KIND/NAME`.
     init(_ word: String?, _ name: String?) throws(ValidationError) {
         guard let word, word != "all" else {
-            guard name == nil else { throw ValidationError("\"all\" is every object: leave out the name.") }
+            guard name == nil else {
+                throw ValidationError("\"all\" means every object, so it cannot be combined with a name.")
+            }
             self.kinds = ResourceKind.allCases
             self.name = nil
             return
@@ -24,7 +26,7 @@ struct ObjectTarget: Sendable, Hashable {
         self.name = name
         guard parts.count > 1 else { return }
         guard !parts[1].isEmpty, self.kinds.count == 1, name == nil else {
-            throw ValidationError("One object is \(self.kinds[0].rawValue)/NAME, with nothing after it; not \(quoted(word)).")
+            throw ValidationError("Give one object as \(self.kinds[0].rawValue)/NAME, not \(quoted(word)).")
         }
         self.name = parts[1]
     }
@@ -44,7 +46,7 @@ struct ObjectName: Sendable, Hashable {
         }
         let target = try ObjectTarget(word, name)
         guard target.kinds.count == 1, let name = target.name else {
-            throw ValidationError("Say which one, such as \(target.kinds[0].rawValue)/NAME.")
+            throw ValidationError("Give an object's name, as in \(target.kinds[0].rawValue)/NAME.")
         }
         self.kind = target.kinds[0]
         self.name = name

@@ -8,19 +8,20 @@ internal import Rendering
 struct Quorate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "quorate",
-        abstract: "Keeps etcd clusters as their YAML specs say: size, snapshots, upkeep, recovery.",
+        abstract: "Runs etcd clusters from YAML specs: scaling, backups, maintenance and disaster recovery.",
         discussion: """
-            Start a controller, then look:
+            Start a controller, and list its clusters:
               quorate run examples/orders.yaml --data-dir ./data/.controller
               quorate get ec
 
             Connect a client:
               ETCDCTL_ENDPOINTS=$(quorate endpoints orders) etcdctl put greeting hello
 
-            Ask a controller on another machine:
-              quorate get ec --server https://HOST:7300 --cacert ca.crt --cert client.crt --key client.key
+            Use a controller on another host:
+              quorate get ec --server https://HOST:7300 --cacert ca.crt \\
+                --cert client.crt --key client.key
 
-            Exit codes: 0 done, 1 failed, 2 the command line or a file is wrong, 3 refused because it would be unsafe.
+            Exit codes: 0 success, 1 failure, 2 invalid command line or file, 3 refused as unsafe.
             """,
         version: "quorate \(Version.number)",
         groupedSubcommands: [
@@ -40,7 +41,7 @@ struct Quorate: AsyncParsableCommand {
                 name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
             CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self]),
             CommandGroup(
-                name: "Files of etcd, without a controller",
+                name: "etcd's files, without a controller",
                 subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self, Rehearse.self]),
             CommandGroup(name: "About", subcommands: [VersionCommand.self, Completions.self]),
         ])

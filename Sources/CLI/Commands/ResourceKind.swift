@@ -24,7 +24,7 @@ enum ResourceKind: String, CaseIterable, Sendable, ExpressibleByArgument {
         if let kind = Self(argument: word) { return kind }
         let near = OneTimeRequests.nearest(word, in: Self.allValueStrings)
         let kinds = Self.allCases.map { "\($0.rawValue) (\($0.names[4]))" }.joined(separator: ", ")
-        let remedy = near.map { "did you mean \($0)?" } ?? "there are \(kinds)."
+        let remedy = near.map { "did you mean \($0)?" } ?? "the kinds are \(kinds)."
         throw ValidationError("There is no kind \(quoted(word)); \(remedy)")
     }
 

@@ -33,7 +33,7 @@ struct TimeSpan: Sendable, Hashable, ExpressibleByArgument, CustomStringConverti
     static func moment(_ word: String, now: Timestamp) throws(ValidationError) -> Timestamp {
         if let time = Timestamp(rfc3339: word) { return time }
         guard let span = TimeSpan(argument: word) else {
-            throw ValidationError("it is a time such as 2026-11-22T14:03:22Z, or how long ago: 90s, 2m, 1h30m, 2d")
+            throw ValidationError("expected a time such as 2026-11-22T14:03:22Z, or a duration ago: 90s, 2m, 1h30m, 2d")
         }
         return Timestamp(seconds: now.seconds - span.seconds)
     }

@@ -19,7 +19,7 @@ extension EtcdCluster {
         copy.spec.runtime = RuntimeSpec()
         if self.spec.runtime.kind != .processes {
             notes.append(
-                "The copy's members are processes of one machine, so these times do not measure your network and disks.")
+                "The copy's members are processes on one host, so these times do not reflect your network and disks.")
         }
         copy.spec.runtime.process.dataDirectory = "\(directory)/data"
         copy.spec.runtime.process.host = "127.0.0.1"
@@ -39,15 +39,15 @@ extension EtcdCluster {
         if backup.archive == nil, spec.steps.contains(.restore) {
             backup.archive = ArchiveSpec()
             notes.append(
-                "The spec has no backup.archive, and the copy has one: without it \(self.metadata.name) can go back to its "
-                    + "snapshots alone.")
+                "The copy has a WAL archive, but the spec has no backup.archive. Without it, \(self.metadata.name) "
+                    + "can be restored only to its snapshots.")
         }
         copy.spec.backup = backup
         if var tls = copy.spec.tls, tls.client != nil || tls.peer != nil {
             tls.client = nil
             tls.peer = nil
             copy.spec.tls = tls
-            notes.append("The copy has certificates of its own, not those in \(self.metadata.name)'s spec.tls.")
+            notes.append("The copy has its own certificates, not those in the spec.tls of \(self.metadata.name).")
         }
         // No Secret is read for a copy. Where its data has users, the controller comes in by certificate.
         copy.spec.auth = self.spec.auth?.rootPasswordFile.map { AuthSpec(rootPasswordFile: resolve($0)) }

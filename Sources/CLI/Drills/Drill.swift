@@ -76,7 +76,7 @@ public struct Drill: Sendable {
             group.addTask { await journal.run() }
             defer { group.cancelAll() }
             let load = self.spec.load
-            journal.mark(.note, "\(load.clients) clients begin: \(load.writes) writes and \(load.reads) reads a second.")
+            journal.mark(.note, "Starting \(load.clients) clients: \(load.writes) writes and \(load.reads) reads per second.")
             var notes: [String] = []
             let steps = try await self.playSteps(journal, clients, prefix: prefix, notes: &notes)
             await clients.stop()
@@ -127,8 +127,8 @@ public struct Drill: Sendable {
         let share = Double(calm.reduce(0, +)) / max(1, wanted)
         guard share < 0.8 else { return }
         report.notes.append(
-            "Before the first step only \(Int(share * 100)) % of the load was answered: this machine is too slow for it, and "
-                + "times in this report are too long. Close other programs, or lower spec.load.")
+            "Before the first step, only \(Int(share * 100)) % of the load was served. This host is too slow for "
+                + "it, so the times in this report are too high. Close other programs, or lower spec.load.")
     }
 
     /// Deletes what the drill wrote to a cluster that people use.
@@ -140,7 +140,7 @@ public struct Drill: Sendable {
             _ = try await connection.deleteRange(all)
             return []
         } catch {
-            return ["The drill's keys are still there (\(error)): etcdctl del --prefix \(prefix)"]
+            return ["The drill's keys could not be deleted (\(error)): run etcdctl del --prefix \(prefix)"]
         }
     }
 
@@ -159,7 +159,7 @@ public struct Drill: Sendable {
             }
             try await self.clock.sleep(for: .milliseconds(100))
         }
-        let obstacles = last?.obstacles ?? "its controller does not show it"
+        let obstacles = last?.obstacles ?? "its controller does not list it"
         // A copy that does not come up is a result: its backup could not be restored.
         throw DrillError(self.isCopy ? .failed : .refused, "the cluster is not ready for a drill: \(obstacles)")
     }

@@ -49,12 +49,12 @@ extension DrillReport {
     public var sentence: String {
         let missed = self.steps.flatMap { step in
             step.objectives.filter { !$0.isPassed }
-                .map { "\(step.scenario.rawValue): \($0.name) is \($0.measured), the limit \($0.limit)" }
+                .map { "\(step.scenario.rawValue): \($0.name) is \($0.measured), and the limit is \($0.limit)" }
         }
-        let strange = self.violations.isEmpty ? [] : ["clients saw what etcd does not allow"]
+        let strange = self.violations.isEmpty ? [] : ["clients observed a violation of etcd's guarantees"]
         let reasons = missed + strange
         guard reasons.isEmpty else { return "Failed: \(reasons.joined(separator: "; "))." }
-        return self.steps.isEmpty ? "Nothing was held." : "Passed: every step kept to its objectives."
+        return self.steps.isEmpty ? "No step was run." : "Passed: every step met its objectives."
     }
 }
 

@@ -6,7 +6,7 @@ package enum BackupsView {
     package static func lines(_ report: BackupReport, of cluster: String, style: Style = .plain) -> [String] {
         var lines: [String] = []
         if report.snapshots.isEmpty {
-            lines.append("\(cluster) has no snapshot that could be restored.")
+            lines.append("\(cluster) has no restorable snapshot.")
         } else {
             lines += self.snapshots(report).lines(style: style)
             lines += [""] + self.next(report) + self.times(report) + self.places(report)
@@ -20,7 +20,7 @@ package enum BackupsView {
             lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
         }
         if !report.others.isEmpty {
-            lines += ["", style.paint("Not known to belong to this cluster, and left alone", .bold)]
+            lines += ["", style.paint("Not known to belong to this cluster, and never removed", .bold)]
             lines += report.others.map { "  \($0.takenAt)  \($0.uri)" }
         }
         if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
@@ -57,11 +57,13 @@ package enum BackupsView {
 
     private static func times(_ report: BackupReport) -> [String] {
         guard let window = report.window else { return [] }
-        guard window.earliest < window.latest else { return ["The only moment that can be restored is \(window.earliest)."] }
-        guard !report.stretches.isEmpty else {
-            return ["Only the moments of snapshots can be restored, none in between."]
+        guard window.earliest < window.latest else {
+            return ["The only point in time that can be restored is \(window.earliest)."]
         }
-        let head = "Any moment from \(window.earliest) to \(window.latest) can be restored"
+        guard !report.stretches.isEmpty else {
+            return ["Only snapshots can be restored; point-in-time recovery is not possible."]
+        }
+        let head = "Any point in time from \(window.earliest) to \(window.latest) can be restored"
         guard !report.gaps.isEmpty else { return ["\(head)."] }
         // Gaps that only a snapshot parts are told as one.
         var runs: [(gap: RecoveryWindow, snapshots: Int)] = []
@@ -72,7 +74,7 @@ package enum BackupsView {
                 runs.append((gap, 0))
             }
         }
-        return ["\(head), but for these gaps:"]
+        return ["\(head), except for these gaps:"]
             + runs.map { gap, count in
                 let rest = count == 0 ? "" : ", where there is only \(Human.count(count, "snapshot"))"
                 return "  \(gap.earliest) to \(gap.latest)\(rest)"
@@ -82,14 +84,14 @@ package enum BackupsView {
     /// What would be left if the controller's machine were gone.
     private static func places(_ report: BackupReport) -> [String] {
         guard let stored = report.stored, !report.stretches.isEmpty else { return [] }
-        guard let unsent = report.unsent else { return ["The bucket alone has all of that."] }
+        guard let unsent = report.unsent else { return ["All of it is in the bucket."] }
         let age = Human.age(.seconds(unsent.seconds))
         let rest =
             unsent.revisions.map { "the last \(Human.count(Int(clamping: $0), "revision")), since \(age) ago" }
-            ?? "what came since then, \(age) ago: the bucket has not been listed yet"
+            ?? "the writes since then, \(age) ago: the bucket has not been listed yet"
         return [
-            "The bucket alone has it from \(stored.earliest) to \(stored.latest).",
-            "Only the controller's machine has \(rest).",
+            "The bucket covers \(stored.earliest) to \(stored.latest).",
+            "Only the controller's host has \(rest).",
         ]
     }
 
@@ -100,7 +102,7 @@ package enum BackupsView {
             ["another snapshot", .init("quorate restore \(cluster) --from SNAPSHOT")],
         ]
         for stretch in report.stretches.reversed() {
-            table.rows.append([.init("a moment from \(stretch.earliest) to \(stretch.latest)"), .init(stretch.command)])
+            table.rows.append([.init("a point in time from \(stretch.earliest) to \(stretch.latest)"), .init(stretch.command)])
         }
         return table
     }

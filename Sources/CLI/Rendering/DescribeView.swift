@@ -65,13 +65,13 @@ package struct DescribeView {
 
     private func generation() -> String {
         let (wanted, seen) = (self.cluster.metadata.generation, self.cluster.status.observedGeneration)
-        return wanted == seen ? "\(wanted)" : "\(wanted), of which the status below still shows \(seen)"
+        return wanted == seen ? "\(wanted)" : "\(wanted) (the status below is still for \(seen))"
     }
 
     private func operation() -> [String] {
         let jobs = self.cluster.status.jobs.map { "  \($0.summary(at: self.now))" }
         guard let operation = self.cluster.status.operation else {
-            return self.section("In flight", jobs.isEmpty ? ["  nothing"] : jobs)
+            return self.section("In progress", jobs.isEmpty ? ["  nothing"] : jobs)
         }
         var lines = [
             "  \(operation.type.rawValue): \(operation.intent)",
@@ -81,7 +81,7 @@ package struct DescribeView {
         if jobs.isEmpty, let progress = operation.details["progress"] { lines.append("  \(progress)") }
         let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.spec.replicas)
         if ready < wanted { lines.append("  \(ready) of \(Human.count(wanted, "member")) ready (\(ready * 100 / wanted) %)") }
-        return self.section("In flight", lines + jobs)
+        return self.section("In progress", lines + jobs)
     }
 
     private func blocked() -> [String] {
@@ -108,11 +108,11 @@ package struct DescribeView {
         for member in members {
             for error in member.errors { lines.append(self.style.paint("  \(member.name): \(error)", .red)) }
             if let since = member.unhealthySince {
-                lines.append(self.style.paint("  \(member.name): not healthy since \(self.moment(since))", .yellow))
+                lines.append(self.style.paint("  \(member.name): unhealthy since \(self.moment(since))", .yellow))
             }
         }
         lines += members.filter(\.runsOldProgram).map {
-            self.style.paint("  \($0.name): runs a program that was replaced since it started", .yellow)
+            self.style.paint("  \($0.name): runs a binary that was replaced after it started", .yellow)
         }
         lines += members.filter { !$0.dataDirectory.isEmpty }.map { "  \($0.name): data in \($0.dataDirectory)" }
         return self.section("Members", lines)
@@ -129,7 +129,7 @@ package struct DescribeView {
             lines.append("  \(name): \(member.clients.joined(separator: ", "))")
         }
         if !adoption.clientsLeft.isEmpty {
-            let left = "  to old ones alone: \(adoption.clientsLeft.joined(separator: ", "))"
+            let left = "  only to old members: \(adoption.clientsLeft.joined(separator: ", "))"
             lines += [
                 self.style.paint(left, .yellow),
                 "    do       give them the new endpoints as well:  quorate endpoints \(self.cluster.metadata.name)",
@@ -167,14 +167,14 @@ package struct DescribeView {
         var lines: [String] = []
         let zone = spec.timeZone.map { " \($0)" } ?? " UTC"
         let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
-        lines.append(self.field("Schedule", schedule ?? "none, by hand only", indent: 2))
+        lines.append(self.field("Schedule", schedule ?? "none, only on request", indent: 2))
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
         if status.missedRuns > 0 { lines.append(self.field("Missed", "\(status.missedRuns)", indent: 2)) }
         if let window = status.recoveryWindow {
             lines.append(self.field("Restorable", "\(window.earliest) to \(window.latest)", indent: 2))
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
-            lines.append(self.field("Not archived", "\(lag.revisions) entries, since \(lag.seconds) s", indent: 2))
+            lines.append(self.field("Not archived", "\(lag.revisions) entries, \(lag.seconds) s behind", indent: 2))
         }
         if let proof = status.verification?.proofs.last {
             lines.append(self.field("Proven", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))

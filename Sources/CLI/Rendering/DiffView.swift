@@ -24,24 +24,26 @@ package enum DiffView {
     }
 
     private static func state(_ state: KeyState?, deletedAt: Int64? = nil) -> String {
-        guard let state else { return deletedAt.map { "gone since revision \($0)" } ?? "-" }
+        guard let state else { return deletedAt.map { "deleted at revision \($0)" } ?? "-" }
         return "revision \(state.modRevision), \(Human.bytes(Int64(state.size)))"
     }
 
     /// What `--as-writes` left out and how to have it, and which keys come back in another way than they were.
     package static func notes(_ notes: Diff.WriteNotes) -> [String] {
         let (changed, new) = (notes.leftOut[.staysChanged] ?? 0, notes.leftOut[.staysNew] ?? 0)
-        var lines = notes.withoutLease.map { "\(KeyText.printable($0)) had a lease that has ended, and is put without one" }
+        var lines = notes.withoutLease.map {
+            "\(KeyText.printable($0)) had a lease that has expired, and is restored without one"
+        }
         if changed + new > 0 {
             let what = [(changed, "changed"), (new, "new")].filter { $0.0 > 0 }.map { "\(Human.count($0.0, "\($0.1) key"))" }
             lines.append(
-                "\(what.joined(separator: " and ")) left as \(changed + new == 1 ? "it is" : "they are"); --undo sets changed "
-                    + "keys back and deletes new ones")
+                "\(what.joined(separator: " and ")) left as \(changed + new == 1 ? "it is" : "they are"); --undo "
+                    + "reverts changed keys and deletes new ones")
         }
         if let ended = notes.leftOut[.leaseEnded] {
             lines.append(
-                "\(Human.count(ended, "missing key")) left out, whose lease has ended; --ended-leases puts "
-                    + "\(ended == 1 ? "it" : "them") without one")
+                "\(Human.count(ended, "missing key")) skipped, because of an expired lease; --ended-leases "
+                    + "restores \(ended == 1 ? "it" : "them") without one")
         }
         return lines
     }

@@ -30,17 +30,18 @@ package enum DrillView {
             lines.append(style.paint("\(Human.count(report.lostWrites.count, "acknowledged write")) lost:", .red))
             lines += report.lostWrites.prefix(10).map { "  \($0.key), revision \($0.revision), at \(Self.seconds($0.time))" }
             if report.lostWrites.count > 10 {
-                lines.append("  and \(report.lostWrites.count - 10) more; the report names them")
+                lines.append("  and \(report.lostWrites.count - 10) more, listed in the report")
             }
             lines.append("")
         }
         if !report.violations.isEmpty {
             lines +=
-                [style.paint("What clients saw is not what etcd promises:", .red)] + report.violations.map { "  \($0)" } + [""]
+                [style.paint("The clients observed a violation of etcd's guarantees:", .red)]
+                + report.violations.map { "  \($0)" } + [""]
         }
         lines += report.notes.isEmpty ? [] : report.notes + [""]
         let verdict = report.isPassed ? style.paint("Passed", .green) : style.paint("Failed", .red)
-        return lines + ["\(verdict) in \(Self.seconds(report.duration)). The report: \(page)"]
+        return lines + ["\(verdict) in \(Self.seconds(report.duration)). Report: \(page)"]
     }
 
     private static func objectives(_ step: DrillStepReport) -> TextTable {
@@ -57,7 +58,7 @@ package enum DrillView {
     private static func slowest(_ step: DrillStepReport) -> TextTable {
         func cell(_ duration: Duration?) -> TextTable.Cell { .init(duration.map(Self.seconds) ?? "-") }
         return TextTable(
-            header: ["SLOWEST ANSWER", "BEFORE", "DURING", "AFTER"],
+            header: ["MAX LATENCY", "BEFORE", "DURING", "AFTER"],
             rows: [
                 [.init("write"), cell(step.before.write), cell(step.during.write), cell(step.after.write)],
                 [.init("read"), cell(step.before.read), cell(step.during.read), cell(step.after.read)],

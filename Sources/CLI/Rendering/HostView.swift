@@ -38,7 +38,7 @@ package struct HostView {
             ("Created", self.moment(meta.creationTimestamp)),
         ]
         if let deleted = meta.deletionTimestamp {
-            fields.append(("Being deleted", "\(self.moment(deleted)); it goes once it answers and has no members"))
+            fields.append(("Being deleted", "\(self.moment(deleted)); it is removed once it responds and has no members"))
         }
         return fields.map { DescribeView.field($0.0, $0.1) }
     }
@@ -48,14 +48,14 @@ package struct HostView {
         guard spec.unschedulable || spec.drain else { return "no" }
         let what =
             spec.drain
-            ? "its members move to other machines, and no new ones are placed there" : "no new members are placed there"
+            ? "its members move to other hosts, and no new ones are placed there" : "no new members are placed there"
         return "yes: \(what) until  quorate uncordon \(self.host.metadata.name)"
     }
 
     /// The status has when the machine last began, or ceased, to answer.
     private var lastSeen: String {
         guard let since = self.host.status.since else { return "-" }
-        return self.host.status.ready ? "now; it has answered since \(self.moment(since))" : self.moment(since)
+        return self.host.status.ready ? "now; responding since \(self.moment(since))" : self.moment(since)
     }
 
     private func members() -> [String] {
@@ -73,7 +73,7 @@ package struct HostView {
         var lines = table.rows.isEmpty ? [] : table.lines(style: self.style, indent: 2)
         // A former member has a place there, and no cluster names it.
         let told = self.host.status.members
-        if told != table.rows.count { lines.append("  the machine itself last reported \(Human.count(told, "member"))") }
+        if told != table.rows.count { lines.append("  the host itself last reported \(Human.count(told, "member"))") }
         return self.section("Members", lines.isEmpty ? ["  none"] : lines)
     }
 
@@ -94,7 +94,7 @@ package struct HostView {
                 [
                     "Ready", .init(status.ready ? "True" : "False", status.ready ? nil : .red),
                     .init(Human.age(of: status.since, at: self.now)),
-                    .init(status.ready ? "its agent answers" : Columns.orDash(status.message)),
+                    .init(status.ready ? "its agent responds" : Columns.orDash(status.message)),
                 ],
                 [
                     "Schedulable", .init(obstacle == nil ? "True" : "False", obstacle == nil ? nil : .yellow), "-",

@@ -10,7 +10,7 @@ package enum VerifyView {
         if verdict.revision > 0 {
             lines.append("  revision          \(verdict.revision)")
             if verdict.compactRevision > 0 { lines.append("  compacted up to   \(verdict.compactRevision)") }
-            lines.append("  HashKV            \(verdict.hashKV.map { String($0) } ?? "not known")")
+            lines.append("  HashKV            \(verdict.hashKV.map { String($0) } ?? "unknown")")
         }
         return lines + FindingView.lines(verdict.findings, style: style)
     }
@@ -76,8 +76,8 @@ package enum InspectView {
             ("revision", "\(database.revision)"),
             ("compacted up to", database.compactRevision > 0 ? "\(database.compactRevision)" : "-"),
             ("applied index", "\(database.consistentIndex)" + (database.term > 0 ? ", term \(database.term)" : "")),
-            ("keys", "\(database.keys), \(database.rows) changes kept"),
-            ("HashKV", database.hashKV.map { String($0) } ?? "not known"),
+            ("keys", "\(database.keys), \(database.rows) changes in history"),
+            ("HashKV", database.hashKV.map { String($0) } ?? "unknown"),
             ("leases", "\(database.leases.count)"),
             ("users, roles", "\(database.users.count), \(database.roles.count), auth \(database.isAuthEnabled ? "on" : "off")"),
         ]
@@ -118,7 +118,7 @@ package enum InspectView {
         var rows: [(String, String)] = [
             ("log", log.directory),
             ("entries", log.runs.isEmpty ? "none" : "\(log.firstIndex) to \(log.lastIndex)"),
-            ("committed", "\(log.state.commit), as far as was written"),
+            ("committed", "\(log.state.commit), as last written to the WAL"),
             ("term", "\(log.state.term), voted for \(log.state.vote == 0 ? "nobody" : hex(log.state.vote))"),
         ]
         if log.replaced > 0 { rows.append(("replaced", "\(log.replaced) entries of earlier leaders")) }

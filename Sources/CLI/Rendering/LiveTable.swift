@@ -42,7 +42,7 @@ package enum LiveTable {
             lines.append(("\(name): \(job.summary(at: now))", .yellow))
         }
         for blocked in cluster.status.blocked {
-            lines.append(("\(name): \(blocked.action) waits: \(blocked.reason); until \(blocked.unblockedWhen)", .yellow))
+            lines.append(("\(name): \(blocked.action) is blocked: \(blocked.reason); until \(blocked.unblockedWhen)", .yellow))
         }
         if cluster.status.phase == .quorumLost {
             let message = cluster.condition("Quorate")?.message ?? "quorum is lost"

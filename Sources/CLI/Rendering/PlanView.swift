@@ -14,7 +14,7 @@ package enum PlanView {
                 ]
             }
             lines += [""] + table.lines(style: style, indent: 2)
-            lines += ["", "  TOLERANCE is how many members may fail with quorum kept, before and after the step."]
+            lines += ["", "  TOLERANCE is how many members can fail without losing quorum, before and after the step."]
         }
         if !plan.notes.isEmpty {
             lines += ["", style.paint("Spec file", .bold)] + plan.notes.map { "  \(style.paint($0, .yellow))" }

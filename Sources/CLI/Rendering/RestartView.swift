@@ -27,7 +27,7 @@ package enum RestartView {
         }
         return ["\(cluster.metadata.name): \(members.joined(separator: ", then ")) will be restarted.", ""]
             + table.lines(style: style, indent: 2)
-            + ["", "  MAY FAIL is how many other members may fail during the step with quorum kept."]
+            + ["", "  MAY FAIL is how many other members can fail during the step without losing quorum."]
             + ["  " + self.safety(of: cluster)]
     }
 
@@ -35,10 +35,10 @@ package enum RestartView {
     private static func safety(of cluster: EtcdCluster) -> String {
         let voters = cluster.status.members.count { $0.state != .learner }
         guard voters < 3 else {
-            return "The cluster serves all the time: one member is away at a time, and the next follows once all are healthy."
+            return "The cluster stays available: members restart one at a time, each after all are healthy."
         }
-        return "The cluster does not serve while a member is away, for some seconds: with \(Human.count(voters, "member")) it "
-            + "needs every one."
+        return "The cluster is unavailable for a few seconds during each restart: with "
+            + "\(Human.count(voters, "member")), quorum needs all of them."
     }
 
     package static func phase(waiting: [String], _ away: [String]) -> String {

@@ -6,24 +6,24 @@ package enum RestoreReportView {
         var lines = ["\(style.paint("restored", .green)) \(report.dataDirectory), target \(report.target)"]
         lines += self.rows([
             ("revision", "\(report.revision)" + (report.writtenBy.map { ", written at or before \($0)" } ?? "")),
-            ("HashKV", report.hashKV.map { String($0) } ?? "not known"),
+            ("HashKV", report.hashKV.map { String($0) } ?? "unknown"),
             ("last entry", "\(report.index)" + (report.term > 0 ? " of term \(report.term)" : "")),
             ("cluster", "\(report.clusterID), new"),
             ("member", report.memberID),
             (
-                "begins at",
+                "starts at",
                 "revision \(report.startRevision)"
                     + (report.bump == 0
-                        ? ", not moved on" : ", moved on by \(report.bump)\(report.isMarkedCompacted ? ", compacted" : "")")
+                        ? ", not bumped" : ", bumped by \(report.bump)\(report.isMarkedCompacted ? ", compacted" : "")")
             ),
         ])
         if report.bump > 0 { lines.append("  \(report.bumpReason)") }
-        lines += self.section("What was chosen", report.choices)
+        lines += self.section("Decisions", report.choices)
         lines += self.section(
-            "What came from where",
+            "Sources",
             report.parts.map { "\($0.file): \($0.what)" })
-        if let time = report.time { lines += self.section("When that was", time.sentences) }
-        lines += self.section("What is lost", report.losses + ["any writes after revision \(report.revision)"])
+        if let time = report.time { lines += self.section("Point in time", time.sentences) }
+        lines += self.section("Data loss", report.losses + ["any writes after revision \(report.revision)"])
         lines += self.section("Notes", report.notes)
         return lines + ["", "The report is in \(report.dataDirectory).report.json"]
     }

@@ -10,28 +10,28 @@ package enum RestoreView {
         let source =
             hasSnapshot
             ? "these sources"
-            : restore.spec.source.isUndo ? "what the last restore moved aside" : "what is left of the members and their WAL"
+            : restore.spec.source.isUndo ? "the data that the last restore moved aside" : "the surviving members' data and WAL"
         var lines = [
-            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tried on a copy",
+            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tested on a copy",
         ]
         if let report = restore.status.report {
             lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }
             lines += self.field("From", report.sources, indent: 5)
         }
-        let old = status.clusterID.map { "; the cluster id \($0) ends, a new one begins" } ?? ""
+        let old = status.clusterID.map { ", with a new cluster ID instead of \($0)" } ?? ""
         lines += [
-            "  2. stop what still runs of the old members",
+            "  2. stop any old members that are still running",
             "  3. move the old data aside; nothing is deleted",
             "  4. start one member from that data, as a new cluster\(old)",
-            "  5. grow to \(Human.count(cluster.spec.replicas, "member"))",
+            "  5. scale up to \(Human.count(cluster.spec.replicas, "member"))",
         ]
         if let report = restore.status.report {
             // An earlier version's plan has no restored revision, and its summary does not list the lost ones.
-            let lost = report.revision > 0 ? "" : " What may be lost: \(self.lost(report))."
+            let lost = report.revision > 0 ? "" : " Possible data loss: \(self.lost(report))."
             lines += ["", report.summary + lost]
         }
         if cluster.condition("Quorate")?.status == .true {
-            lines.append("The cluster has quorum now: what is written to it until the restore begins will be lost too.")
+            lines.append("The cluster has quorum now. Anything written before the restore starts will also be lost.")
         }
         return lines
     }
@@ -39,7 +39,7 @@ package enum RestoreView {
     /// How to carry out exactly what a plan shows.
     package static func approval(of plan: EtcdRestore) -> String {
         let end = plan.end.map { " (until \($0))" } ?? ""
-        return "To carry out this plan\(end):  \(plan.approvalCommand)"
+        return "To run this plan\(end):  \(plan.approvalCommand)"
     }
 
     /// What to ask a person whose words may mean two things.
@@ -49,14 +49,14 @@ package enum RestoreView {
         let target = source.isUndo ? "undo" : source.from.map { "\(source.target), from \($0)" } ?? "\(source.target)"
         let what =
             other.spec.approved
-            ? "\(name) (\(target)) is \(other.isOver ? "only just done" : "under way")"
-            : "the plan \(name) (\(target)) waits for approval"
-        let first = other.spec.approved ? "To see what became of it:" : "To carry out that plan:"
+            ? "\(name) (\(target)) is \(other.isOver ? "just completed" : "in progress")"
+            : "the plan \(name) (\(target)) is waiting for approval"
+        let first = other.spec.approved ? "To see its result:" : "To run that plan:"
         let command = other.spec.approved ? "quorate describe er \(name)" : other.approvalCommand
         return """
             nothing was done: --approve alone would restore the newest snapshot, and \(what).
               \(first)  \(command)
-              To see what the newest snapshot would bring back:  quorate restore \(cluster)
+              To see what the newest snapshot would restore:  quorate restore \(cluster)
             """
     }
 
@@ -66,7 +66,7 @@ package enum RestoreView {
     private static func moment(_ report: RestoreResult) -> [(String, String)] {
         guard !self.isWhole(report) else { return [] }
         let timing = report.timing.enumerated().map { ($0 == 0 ? "When" : "", $1) }
-        return [("Target", "\(report.target)"), ("That is", report.resolved)] + timing
+        return [("Target", "\(report.target)"), ("Resolved to", report.resolved)] + timing
     }
 
     /// A name, and below each other what belongs to it.
@@ -101,7 +101,7 @@ package enum RestoreView {
         lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1) }
         lines.append(DescribeView.field("Lost", self.lost(report)))
         lines += self.field("From", report.sources)
-        if report.startRevision > 0 { lines.append(DescribeView.field("Goes on from", "revision \(report.startRevision)")) }
+        if report.startRevision > 0 { lines.append(DescribeView.field("Continues at", "revision \(report.startRevision)")) }
         lines += self.field("Moved aside", report.movedAside)
         if let started = restore.status.startedAt, let completed = restore.status.completedAt {
             lines.append(DescribeView.field("Took", Human.age(completed - started)))

@@ -12,30 +12,30 @@ package enum UndeleteView {
         var lines = ["Keys\(place) at revision \(findings.revision), compared with now, revision \(findings.seenRevision)"]
         lines += findings.reasons.map { "  \($0)" } + [""]
         if back.isEmpty {
-            lines.append("Nothing to bring back: no key\(place) of that moment is missing.")
+            lines.append("Nothing to restore: no key\(place) from that point in time is missing.")
             if order.target == .latest {
                 lines.append(
-                    "That moment is the newest snapshot. What was written after it and deleted since is found with "
-                        + "--before-delete KEY or --to-time 10m.")
+                    "That point in time is the newest snapshot. To find keys written after it and deleted since, "
+                        + "use --before-delete KEY or --to-time 10m.")
             }
         } else {
             let rows: [[TextTable.Cell]] = back.map { key in
                 [
                     .init(key.key), .init(Human.bytes(key.size)), .init("revision \(key.revision)"),
                     .init(key.deletedAt.map { "revision \($0)" } ?? "-"),
-                    .init(key.hadEndedLease ? "has ended: comes back without" : ""),
+                    .init(key.hadEndedLease ? "expired: restored without it" : ""),
                 ]
             }
             let hasLeases = back.contains(where: \.hadEndedLease)
             let header = ["MISSING KEY", "SIZE", "WRITTEN BY", "DELETED BY"] + (hasLeases ? ["LEASE"] : [])
             lines += TextTable(header: header, rows: rows.map { Array($0.prefix(header.count)) }).lines(style: style)
             let bytes = back.reduce(0) { $0 + $1.size }
-            lines += ["", "\(Human.count(back.count, "key")) to bring back, \(Human.bytes(bytes)) in all."]
+            lines += ["", "\(Human.count(back.count, "key")) to restore, \(Human.bytes(bytes)) in total."]
             let revisions = Set(back.compactMap(\.deletedAt))
             if let first = revisions.min(), let last = revisions.max(), first < last {
                 lines.append(
-                    "They were deleted by revisions \(first) to \(last): --deleted-until \(first) leaves out what was deleted "
-                        + "later."
+                    "They were deleted by revisions \(first) to \(last). To skip later deletions, add "
+                        + "--deleted-until \(first)."
                 )
             }
         }
@@ -48,28 +48,29 @@ package enum UndeleteView {
             let some = keys.filter { $0.fate == fate }
             return some.isEmpty ? [] : ["\(title):"] + some.map { "  \($0.key)" }
         }
-        var lines = names(.writtenAgain, "Not changed, since they were written again after they were deleted")
+        var lines = names(.writtenAgain, "Skipped, because they were written again after they were deleted")
         lines += names(
-            .leaseEnded, "Not brought back, since their lease has ended (--ended-leases puts them without one)")
-        lines += names(.deletedLater, "Not brought back, since a later revision deleted them")
+            .leaseEnded, "Skipped, because their lease has expired (--ended-leases restores them without one)")
+        lines += names(.deletedLater, "Skipped, because a later revision deleted them")
         let others = [(findings.changed, "changed"), (findings.new, "new")].filter { $0.0 > 0 }
         if !others.isEmpty {
             let what = others.map { Human.count(Int($0.0), "\($0.1) key") }.joined(separator: " and ")
-            lines.append("\(what) since then: not touched.")
+            lines.append("\(what) since then: left unchanged.")
         }
         if findings.deletedBefore > 0 {
             let last = findings.lastDeletedBefore
             lines.append(
-                "\(Human.count(Int(findings.deletedBefore), "key")) deleted before that moment, the last by revision \(last)"
-                    + (last > 1 ? ": --to-revision \(last - 1) goes back further." : "."))
+                "\(Human.count(Int(findings.deletedBefore), "key")) deleted before that point in time, most "
+                    + "recently by revision \(last)"
+                    + (last > 1 ? ": --to-revision \(last - 1) goes further back." : "."))
         }
         return lines
     }
 
     package static func report(_ result: UndeleteResult, _ keys: [UndeleteKey], style: Style) -> [String] {
-        var lines = ["", "\(style.paint("came back", .green)): \(Human.count(Int(result.back), "key"))"]
+        var lines = ["", "\(style.paint("restored", .green)): \(Human.count(Int(result.back), "key"))"]
         let changed = keys.filter { $0.fate == .changedMeanwhile }
-        if !changed.isEmpty { lines += ["left, since somebody wrote them meanwhile:"] + changed.map { "  \($0.key)" } }
+        if !changed.isEmpty { lines += ["skipped, because they were written in the meantime:"] + changed.map { "  \($0.key)" } }
         let failed = keys.filter { $0.fate == .failed }
         if !failed.isEmpty { lines += ["failed:"] + failed.map { "  \($0.key): \($0.reason ?? "")" } }
         return lines

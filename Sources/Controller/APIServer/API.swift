@@ -63,7 +63,7 @@ struct API: Sendable {
         }
         if path.starts(with: ["api", "v1"]) { return try await self.core(request, Array(path.dropFirst(2))) }
         if path == ["join"], request.method == "POST" {
-            if try request.isDryRun() { throw .badRequest("making a token has no dry run: leave out dryRun") }
+            if try request.isDryRun() { throw .badRequest("creating a token does not support dryRun") }
             return try await self.join()
         }
         guard request.method == "GET" else {
@@ -91,7 +91,7 @@ struct API: Sendable {
     private func join() async throws(StatusError) -> APIResponse {
         guard let command = self.joinCommand else {
             throw StatusError(
-                409, "Conflict", "no machine can join this controller: start it with quorate run --join-listen HOST:PORT")
+                409, "Conflict", "no host can join this controller: start it with quorate run --join-listen HOST:PORT")
         }
         do { return .text(201, try await command()) } catch { throw StatusError(500, "InternalError", "\(error)") }
     }

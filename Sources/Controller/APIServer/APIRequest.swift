@@ -65,7 +65,7 @@ struct APIRequest: Sendable {
     }
 
     private static func unknownDryRun(_ text: String) -> StatusError {
-        .badRequest("dryRun: \(quoted(text)) is not understood, and nothing was done: it can only be All")
+        .badRequest("dryRun: \(quoted(text)) is not supported, and nothing was done: it must be All")
     }
 
     func number(_ name: String) throws(StatusError) -> Int64? {
@@ -90,7 +90,7 @@ struct APIRequest: Sendable {
         let types =
             "application/json, application/yaml, application/merge-patch+json, application/json-patch+json, "
             + "application/apply-patch+yaml"
-        throw StatusError(415, "UnsupportedMediaType", "\(quoted(String(type))) is not understood here: use one of \(types)")
+        throw StatusError(415, "UnsupportedMediaType", "\(quoted(String(type))) is not supported here: use one of \(types)")
     }
 
     /// The body as a change of what is stored.

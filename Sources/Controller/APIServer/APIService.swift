@@ -65,7 +65,7 @@ public struct APIService: Service {
         self.logger.info("listening", metadata: ["address": "\(address)"])
         if case .tcp = address, self.security == nil, !self.hasKey {
             self.logger.notice(
-                "everybody on this machine can reach this address, and do all that you may; without --listen only you can")
+                "every user on this host can reach this address, and has full access; without --listen, only you have")
         }
         self.onRunning(address)
         try? await gracefulShutdown()
@@ -94,7 +94,7 @@ public struct APIService: Service {
         do {
             addresses = try await server.start(opens: false)
         } catch {
-            throw ListenError("\(self.listen): \(HTTPServer.listenProblem(error)); --listen names another address")
+            throw ListenError("\(self.listen): \(HTTPServer.listenProblem(error)); choose another address with --listen")
         }
         defer { server.open() }
         switch self.listen {

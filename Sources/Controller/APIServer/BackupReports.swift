@@ -2,7 +2,7 @@ public import Resources
 
 extension PlanProvider {
     public func backups(of cluster: EtcdCluster) async throws -> BackupReport {
-        throw StatusError(503, "ServiceUnavailable", "this server cannot look at backups")
+        throw StatusError(503, "ServiceUnavailable", "this server cannot list backups")
     }
 }
 

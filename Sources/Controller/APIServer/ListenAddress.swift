@@ -11,7 +11,7 @@ public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
         if text.hasPrefix("unix:") {
             let path = String(text.dropFirst("unix:".count))
             guard path.hasPrefix("/"), path.utf8.count <= 107, !path.utf8.contains(0) else {
-                throw ListenError("\(text): a socket's path is absolute and has at most 107 bytes")
+                throw ListenError("\(text): a socket's path must be absolute, and at most 107 bytes long")
             }
             self = .unix(path: path)
             return
@@ -25,9 +25,9 @@ public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
         guard isSecured || Self.isLoopback(host) else {
             throw ListenError(
                 """
-                \(text): other machines can reach this address, and anyone there could change or delete every cluster. \
-                --tls-cert-file, --tls-private-key-file and --client-ca-file make it safe: only clients with a certificate \
-                from that authority get in. Without them, listen on 127.0.0.1, ::1 or unix:/path
+                \(text): other hosts can reach this address, and anyone there could change or delete every cluster. Require \
+                client certificates with --tls-cert-file, --tls-private-key-file and --client-ca-file, or listen on 127.0.0.1, \
+                ::1 or unix:/path
                 """)
         }
         self = .tcp(host: host, port: Int(port))

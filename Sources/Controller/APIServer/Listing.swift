@@ -78,7 +78,7 @@ struct Listing: Sendable {
             let parts = rest.split(separator: ":", maxSplits: 1)
             guard parts.count == 2, let revision = Int64(parts[0]), revision > 0, match.isEmpty, self.revision == 0 else {
                 throw .badRequest(
-                    "continue: \(quoted(rest)): must be the metadata.continue of the page before, without resourceVersion")
+                    "continue: \(quoted(rest)): must be the metadata.continue of the previous page, without resourceVersion")
             }
             self.revision = revision
             self.isExact = true
@@ -139,7 +139,7 @@ struct Listing: Sendable {
         do {
             return try collection.read(key, stored.value, stored.modRevision)
         } catch {
-            self.logger.error("left out an object that cannot be read", metadata: ["key": "\(key)", "reason": "\(error)"])
+            self.logger.error("skipped an object that cannot be read", metadata: ["key": "\(key)", "reason": "\(error)"])
             return nil
         }
     }

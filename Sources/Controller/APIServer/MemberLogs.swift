@@ -82,7 +82,7 @@ struct MemberLogs: Sendable {
         throw Trouble(
             message: part.isPrevious
                 ? "\(path) has no earlier run of \(member.name)"
-                : "\(member.name) has not run yet, or not on this controller's machine: there is no \(path)")
+                : "\(member.name) has not run yet, or not on this controller's host: there is no \(path)")
     }
 
     private func part(_ request: APIRequest) throws(StatusError) -> MemberLogReader.Part {

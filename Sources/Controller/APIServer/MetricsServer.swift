@@ -52,7 +52,7 @@ public struct MetricsServer: Service {
             chosen = try await server.start().first?.port
         } catch {
             let wanted = ListenAddress.tcp(host: self.host, port: self.port)
-            throw ListenError("--metrics-listen \(wanted): \(HTTPServer.listenProblem(error)); name another address")
+            throw ListenError("--metrics-listen \(wanted): \(HTTPServer.listenProblem(error)); choose another address")
         }
         let address = ListenAddress.tcp(host: self.host, port: chosen ?? self.port)
         self.logger.info("serving metrics", metadata: ["address": "\(address)"])
@@ -66,7 +66,7 @@ public struct MetricsServer: Service {
             return Self.text(.notFound, "only \(Self.paths.joined(separator: ", ")) are served here\n")
         }
         guard request.method == .GET || request.method == .HEAD else {
-            var response = Self.text(.methodNotAllowed, "only GET and HEAD are answered here\n")
+            var response = Self.text(.methodNotAllowed, "only GET and HEAD are supported here\n")
             response.headers.add(name: "allow", value: "GET, HEAD")
             return response
         }

@@ -70,7 +70,7 @@ struct QueryOption: Sendable {
             guard let option = self.all.first(where: { $0.name == name && $0.verbs.contains(verb) }) else {
                 guard OneTimeRequests.nearest(name, in: self.all.map(\.name)) != nil else { continue }
                 let known = self.all.filter { $0.verbs.contains(verb) }.map(\.name).joined(separator: ", ")
-                throw .badRequest("\(quoted(name)) is not understood here, and nothing was done: use \(known)")
+                throw .badRequest("\(quoted(name)) is not supported here, and nothing was done: use \(known)")
             }
             if !value.isEmpty, let complaint = option.complaint(value) {
                 throw .badRequest("\(name): \(quoted(value)): \(complaint)")
@@ -116,7 +116,7 @@ struct DeleteOptions: Sendable {
         }
         for option in options.entries where !option.value.isNull { try self.read(option.key, option.value) }
         if options["orphanDependents"]?.isNull == false, options["propagationPolicy"]?.isNull == false {
-            throw .badRequest("orphanDependents and propagationPolicy say the same: give one of them")
+            throw .badRequest("orphanDependents and propagationPolicy cannot be combined")
         }
     }
 
@@ -130,15 +130,15 @@ struct DeleteOptions: Sendable {
         case "propagationPolicy" where value.string == "Background" || value.string == "Foreground": return
         case "propagationPolicy" where value.string == "Orphan", "orphanDependents" where value.bool == true:
             throw .badRequest(
-                "\(name): dependents cannot be orphaned, and nothing was done: spec.deletionPolicy says what becomes of a "
-                    + "cluster's data"
+                "\(name): dependents cannot be orphaned, and nothing was done: spec.deletionPolicy determines what "
+                    + "happens to a cluster's data"
             )
         case "orphanDependents" where value.bool == false: return
         case "ignoreStoreReadErrorWithClusterBreakingPotential" where value.bool == false: return
         case "preconditions": try self.read(preconditions: value)
         default:
             let text = String(decoding: value.json(), as: UTF8.self)
-            throw .badRequest("\(name): \(text) is not understood in DeleteOptions, and nothing was done")
+            throw .badRequest("\(name): \(text) is not supported in DeleteOptions, and nothing was done")
         }
     }
 
@@ -146,12 +146,12 @@ struct DeleteOptions: Sendable {
         guard let conditions = preconditions.mapping else { throw .badRequest("preconditions must be an object") }
         for condition in conditions.entries where !condition.value.isNull {
             guard let text = condition.value.string else {
-                throw .badRequest("preconditions.\(condition.key) must be a text")
+                throw .badRequest("preconditions.\(condition.key) must be a string")
             }
             switch condition.key {
             case "uid": self.uid = text
             case "resourceVersion": self.resourceVersion = text
-            default: throw .badRequest("preconditions.\(condition.key) is not understood, and nothing was done")
+            default: throw .badRequest("preconditions.\(condition.key) is not supported, and nothing was done")
             }
         }
     }

@@ -209,7 +209,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     /// An empty name asks for a certificate without a common name.
     private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let certify = self.certify else { throw StatusError.unknownPath(request.target) }
-        if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate has no dry run: leave out dryRun") }
+        if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate does not support dryRun") }
         let body = try request.document()
         guard let name = body["name"]?.string, let key = body["publicKey"]?.string else {
             throw StatusError.badRequest("the body must have a name and a publicKey")

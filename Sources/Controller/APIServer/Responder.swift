@@ -66,10 +66,10 @@ final class Responder: Sendable {
         guard ListenAddress.isLoopback(own) else {
             // The browser may have a certificate to show. Of the host it makes sure itself.
             guard let other = origins.first(where: { !hosts.contains($0) }) else { return }
-            throw StatusError(403, "Forbidden", "this API does not answer to pages of \(quoted(other))")
+            throw StatusError(403, "Forbidden", "this API does not accept requests from pages of \(quoted(other))")
         }
         for authority in hosts + origins where !ListenAddress.isLoopback(Self.host(ofAuthority: authority)) {
-            throw StatusError(403, "Forbidden", "this API answers to its own machine, not to \(quoted(authority))")
+            throw StatusError(403, "Forbidden", "this API accepts requests only for its own host, not for \(quoted(authority))")
         }
     }
 
@@ -84,7 +84,7 @@ final class Responder: Sendable {
         for (one, other) in zip(shown.utf8, key.utf8) { difference |= one ^ other }
         guard difference == 0 else {
             throw StatusError(
-                403, "Forbidden", "this API needs its key: quorate --kubernetes and kubectl quorate read it for you")
+                403, "Forbidden", "this API requires its key, which quorate --kubernetes and kubectl quorate read for you")
         }
     }
 

@@ -27,7 +27,7 @@ struct Selector: Sendable {
         for term in Self.terms(request.query["fieldSelector"]) {
             let test = try Self.fieldTest(term)
             guard hasField(test.path) else {
-                throw .badRequest("fieldSelector: \(quoted(test.path.joined(separator: "."))) is not a field to select by")
+                throw .badRequest("fieldSelector: \(quoted(test.path.joined(separator: "."))) is not a selectable field")
             }
             self.tests.append(test)
         }

@@ -30,7 +30,7 @@ struct StatusError: Error, Hashable {
     }
 
     static func methodNotAllowed(_ method: String) -> StatusError {
-        StatusError(405, "MethodNotAllowed", "\(method) is not possible here")
+        StatusError(405, "MethodNotAllowed", "\(method) is not allowed here")
     }
 
     /// Somebody else applied or changed what is applied now, in Kubernetes' words: its clients explain them.
@@ -105,11 +105,11 @@ extension StatusError {
         case .notFound: self.init(404, "NotFound", "\(subject) not found")
         case .alreadyExists: self.init(409, "AlreadyExists", "\(subject) already exists")
         case .conflict:
-            self.init(409, "Conflict", "Operation cannot be fulfilled on \(subject): it was changed meanwhile; try again")
-        case .unreadable: self.init(500, "InternalError", "what is stored as \(subject) cannot be read: \(error.message)")
+            self.init(409, "Conflict", "Operation cannot be fulfilled on \(subject): it was changed concurrently; try again")
+        case .unreadable: self.init(500, "InternalError", "the stored \(subject) cannot be read: \(error.message)")
         case .unavailable, .deposed:
-            self.init(503, "ServiceUnavailable", "the controller's store does not answer: \(error.message)")
-        case .refused: self.init(500, "InternalError", "the controller's store refused: \(error.message)")
+            self.init(503, "ServiceUnavailable", "the controller's state store does not respond: \(error.message)")
+        case .refused: self.init(500, "InternalError", "the controller's state store refused: \(error.message)")
         }
     }
 }

@@ -127,7 +127,7 @@ struct WatchStream: Sendable {
             if error.code == .outOfRange {
                 send(.failure(.gone("too old resource version: \(self.revision)")))
             } else if error.code != .canceled {
-                send(.failure(StatusError(503, "ServiceUnavailable", "the controller's store: \(error)")))
+                send(.failure(StatusError(503, "ServiceUnavailable", "the controller's state store: \(error)")))
             }
         }
     }

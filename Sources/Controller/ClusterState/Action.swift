@@ -104,7 +104,7 @@ public enum Action: Sendable, Hashable {
         case .proveSnapshot(let manifest, _, _): "ProveSnapshot \(manifest.name)"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
         case .restore(let member, let uri, _): "Restore \(member) from \(uri ?? RestoreOptions.leftovers)"
-        case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to follow the present one"
+        case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to replace the current CA"
         case .changeAuthority(let id): "ChangeAuthority to \(id)"
         case .removeAuthority(let id): "RemoveAuthority \(id)"
         case .issueCertificates(let members, _): "IssueCertificates for \(members.joined(separator: ", "))"
@@ -148,7 +148,7 @@ public struct MemberStart: Sendable, Hashable {
 /// What a restore brings back, and as which cluster.
 public struct RestoreOptions: Sendable, Hashable {
     /// What a restore without a snapshot is made from.
-    package static let leftovers = "what is left of the members"
+    package static let leftovers = "the recovered data"
 
     /// The token of the new cluster.
     public var token: String

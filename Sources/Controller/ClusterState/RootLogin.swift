@@ -32,7 +32,7 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
         self.kept = kept
     }
 
-    public var description: String { "passwords of root" }
+    public var description: String { "root passwords" }
     public var customMirror: Mirror { Mirror(self, children: []) }
 
     /// All of them, those first that are most likely right.
@@ -57,7 +57,7 @@ public struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectabl
         case _ where bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]):
             refusal = "is UTF-16; save it as UTF-8"
         // bcrypt reads no further, and etcd refuses more.
-        case 73...: refusal = "has \(bytes.count) bytes, and a password at most 72"
+        case 73...: refusal = "has \(bytes.count) bytes, and a password can have at most 72"
         default:
             refusal =
                 bytes.contains { $0 < 0x20 }

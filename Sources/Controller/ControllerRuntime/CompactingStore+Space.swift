@@ -30,7 +30,7 @@ extension CompactingStore {
             try await self.dropHistory(before: target)
             for member in self.members() { await self.defragmentWasted(member) }
         } catch {
-            if error.code != .canceled { self.log.warning("the store's history was not dropped: \(error)") }
+            if error.code != .canceled { self.log.warning("the state store was not compacted: \(error)") }
         }
     }
 
@@ -48,7 +48,10 @@ extension CompactingStore {
         }
         if isNew {
             self.log.notice(
-                "the store holds keys of others too, so its history is theirs: start that etcd with --auto-compaction-retention"
+                """
+                the state store also holds other keys, so it is not compacted: start that etcd with \
+                --auto-compaction-retention
+                """
             )
         }
         return (first.header.revision, isShared)
@@ -58,7 +61,7 @@ extension CompactingStore {
         do throws(EtcdError) {
             // Its rows are gone when it answers, so that their space is used again from then on.
             _ = try await self.client.compact(CompactionRequest(revision: revision, physical: true))
-            self.log.debug("dropped the store's history", metadata: ["before": "\(revision)"])
+            self.log.debug("compacted the state store", metadata: ["before": "\(revision)"])
         } catch {
             // Another did it, or its answer was lost.
             if error.code != .outOfRange { throw error }
@@ -71,9 +74,9 @@ extension CompactingStore {
             let status = try await member.status()
             guard status.dbSize >= self.settings.wastedBytes, status.dbSizeInUse < status.dbSize / 2 else { return }
             _ = try await member.defragment()
-            self.log.info("defragmented a member of the store", metadata: ["bytes": "\(status.dbSize)"])
+            self.log.info("defragmented a member of the state store", metadata: ["bytes": "\(status.dbSize)"])
         } catch {
-            self.log.warning("a member of the store was not defragmented: \(error)")
+            self.log.warning("a member of the state store was not defragmented: \(error)")
         }
     }
 
@@ -83,14 +86,14 @@ extension CompactingStore {
         do throws(EtcdError) {
             _ = try await self.client.range(RangeRequest(key: Array(self.prefix.utf8), limit: 1))
         } catch {
-            if error.code != .canceled { self.note("Unreachable", "it does not answer: \(error)") }
+            if error.code != .canceled { self.note("Unreachable", "it does not respond: \(error)") }
             return
         }
         guard let alarms = await self.alarms() else {
             return self.state.withLock { if $0.problem?.reason == "Unreachable" { $0.problem = nil } }
         }
         if alarms.contains(where: { $0.alarm == .noSpace }) {
-            self.note("NoSpace", "it has reached its quota, and has the alarm NOSPACE")
+            self.note("NoSpace", "it has reached its quota, and has a NOSPACE alarm")
             _ = await self.winSpace()
         } else if let alarm = alarms.first(where: { $0.alarm != .none }) {
             self.note("Alarm", "it has the alarm \(alarm.alarm): a member's data is damaged")
@@ -138,8 +141,8 @@ extension CompactingStore {
             if isShared {
                 self.note(
                     "NoSpace",
-                    "it has reached its quota, and holds keys of others: compact it, defragment its members, and then "
-                        + "`etcdctl alarm disarm`")
+                    "it has reached its quota, and also holds other keys: compact it, defragment its members, and "
+                        + "then run `etcdctl alarm disarm`")
                 return false
             }
             try await self.dropHistory(before: revision)
@@ -156,10 +159,10 @@ extension CompactingStore {
                 try await self.disarm(alarm, by: members)
             }
             self.state.withLock { $0.problem = nil }
-            self.log.notice("the store was out of space: dropped its history, defragmented it, disarmed NOSPACE")
+            self.log.notice("the state store was out of space: compacted it, defragmented it, and disarmed NOSPACE")
             return true
         } catch {
-            self.note("NoSpace", "it has reached its quota, and no room could be made: \(error)")
+            self.note("NoSpace", "it has reached its quota, and no space could be freed: \(error)")
             return false
         }
     }

@@ -127,7 +127,7 @@ public final class CompactingStore: Sendable {
             state.problem = StoreProblem(reason: reason, message: message, since: before?.since ?? now)
             return before == nil
         }
-        if isNew { self.log.error("the controller's store takes no changes: \(message)") }
+        if isNew { self.log.error("the controller's state store accepts no writes: \(message)") }
     }
 }
 

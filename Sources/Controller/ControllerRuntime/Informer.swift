@@ -107,7 +107,7 @@ public final class Informer<Object: StoredObject>: Sendable {
     private func list() async throws(ObjectStoreError) {
         let list = try await ObjectStore(self.client).list(Object.self, prefix: self.prefix)
         for (key, reason) in list.unreadable.sorted(by: { $0.key < $1.key }) {
-            self.logger.error("left out an object that cannot be read", metadata: ["key": "\(key)", "reason": "\(reason)"])
+            self.logger.error("skipped an object that cannot be read", metadata: ["key": "\(key)", "reason": "\(reason)"])
         }
         let changed = self.state.withLock { state -> [String] in
             let before = state.cache.snapshot.revision

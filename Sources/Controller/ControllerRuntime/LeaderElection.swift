@@ -187,7 +187,7 @@ public final class LeaderElection: Sendable {
             group.cancelAll()
         }
         term.leadership.end()
-        self.logger.info("leads no more", metadata: metadata)
+        self.logger.info("no longer the leader", metadata: metadata)
         guard let lease = term.lease else { return await self.removeKey(of: term.leadership.fence) }
         await self.revoke(lease)
     }

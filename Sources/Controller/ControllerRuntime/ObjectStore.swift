@@ -39,7 +39,7 @@ public struct ObjectStore: Sendable {
         let write = Write(key: key, compare: .version(of: Array(key.utf8), .equal, 0), operation: Self.put(key, bytes))
         return switch try await self.commit(write, isDone: { $0?.value == bytes && $0?.version == 1 }) {
         case .done(let revision, let value): Self.stored(object, bytes, value, revision)
-        case .found(nil): throw ObjectStoreError(.unavailable, key: key, "the reply was lost; the object is not there yet")
+        case .found(nil): throw ObjectStoreError(.unavailable, key: key, "the response was lost; the object does not exist yet")
         case .found: throw ObjectStoreError(.alreadyExists, key: key, "already exists")
         }
     }
@@ -61,7 +61,7 @@ public struct ObjectStore: Sendable {
         case .done(let revision, let value): return Self.stored(object, bytes, value, revision)
         case .found(nil): throw ObjectStoreError(.notFound, key: key, "not found")
         case .found(let now?) where now.modRevision == object.modRevision:
-            throw ObjectStoreError(.unavailable, key: key, "the reply was lost; the object has not changed yet")
+            throw ObjectStoreError(.unavailable, key: key, "the response was lost; the object has not changed yet")
         case .found(let now?): throw Self.conflict(key, expected: object.modRevision, found: now)
         }
     }
@@ -78,7 +78,7 @@ public struct ObjectStore: Sendable {
         case .done(let revision, _): return revision
         case .found(nil): return 0
         case .found(let now?) where now.modRevision == object.modRevision:
-            throw ObjectStoreError(.unavailable, key: key, "the reply was lost; the object is still there")
+            throw ObjectStoreError(.unavailable, key: key, "the response was lost; the object still exists")
         case .found(let now?): throw Self.conflict(key, expected: object.modRevision, found: now)
         }
     }
@@ -96,7 +96,7 @@ public struct ObjectStore: Sendable {
         do throws(ObjectStoreError) {
             let write = Write(key: key, compare: nil, operation: put)
             guard case .done = try await self.commit(write, isDone: { $0?.lease == lease }) else {
-                throw ObjectStoreError(.unavailable, key: key, "the reply was lost; the event is not there yet")
+                throw ObjectStoreError(.unavailable, key: key, "the response was lost; the event does not exist yet")
             }
         } catch {
             // Without its lease a late write is refused; where this fails too, the lease ends by itself.
@@ -147,7 +147,7 @@ extension ObjectStore {
         }
         if response.succeeded { return .done(response.header.revision, value: found.last??.value) }
         if let fence = self.fence, found.last??.createRevision != fence.createRevision {
-            throw ObjectStoreError(.deposed, key: write.key, "another controller leads")
+            throw ObjectStoreError(.deposed, key: write.key, "another controller is the leader")
         }
         return .found(found.first ?? nil)
     }

@@ -94,8 +94,8 @@ package struct LostCluster: Sendable {
             var cluster = cluster
             if names.isEmpty, let controller = cluster.runningController {
                 cluster.obstacle =
-                    "its controller is still running on this machine (pid \(controller.pid)). Stop that controller, or name "
-                    + "the cluster to take it anyway: --clusters \(cluster.name)"
+                    "its controller is still running on this host (pid \(controller.pid)). Stop that controller, "
+                    + "or take the cluster over anyway with --clusters \(cluster.name)"
             }
             // Two clusters of one name cannot both be taken over.
             let rival = clusters.first {
@@ -103,7 +103,8 @@ package struct LostCluster: Sendable {
             }
             if let rival, cluster.obstacle == nil {
                 cluster.obstacle =
-                    "there is another cluster of this name, \(rival.path). To take this one: --clusters \(cluster.record.uid)"
+                    "there is another cluster of this name, \(rival.path). To take over this one: --clusters "
+                    + "\(cluster.record.uid)"
             }
             return cluster
         }
@@ -153,19 +154,21 @@ extension LostCluster {
         for cluster in clusters {
             lines += ["\(cluster.name)  \(cluster.words)", "  found in \(cluster.path)"]
             if let members = cluster.members, cluster.machines.isEmpty {
-                let all = members.sorted { $0.key < $1.key }.map { $0.value ? $0.key : "\($0.key) (does not run)" }
+                let all = members.sorted { $0.key < $1.key }.map { $0.value ? $0.key : "\($0.key) (not running)" }
                 lines.append("  members: \(all.isEmpty ? "none is left" : all.joined(separator: ", "))")
             } else if cluster.machines.isEmpty {
                 lines.append("  members: none was found here. The controller will show what can be restored")
             } else {
-                lines.append("  members: on the machines \(cluster.machines.joined(separator: ", "))")
+                lines.append("  members: on the hosts \(cluster.machines.joined(separator: ", "))")
             }
-            if cluster.cluster.metadata.deletionTimestamp != nil { lines.append("  it was being deleted: that goes on") }
+            if cluster.cluster.metadata.deletionTimestamp != nil {
+                lines.append("  it was being deleted: the deletion will continue")
+            }
             if cluster.newAuthority != nil {
-                lines.append("  its key file is lost: it gets another certificate authority, and clients need new certificates")
+                lines.append("  its key file is lost: it gets another CA, and clients need new certificates")
             }
             if let controller = cluster.runningController, cluster.obstacle == nil {
-                lines.append("  its controller is still running on this machine (pid \(controller.pid)), and will lose it")
+                lines.append("  its controller is still running on this host (pid \(controller.pid)), and will lose it")
             }
             lines += cluster.obstacle.map { ["  cannot be taken over: \($0)"] } ?? cluster.writtenPlaces
         }

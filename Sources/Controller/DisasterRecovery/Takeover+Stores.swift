@@ -105,10 +105,10 @@ extension Takeover {
     /// The cluster of a single record file. One that lies beside snapshots was found in that store.
     private func cluster(inFile path: String) throws(BackupError) -> LostCluster? {
         guard let bytes = try? self.disk.contents(of: path, limit: 16 << 20) else {
-            throw BackupError(.denied, "\(path) cannot be read: is it yours?")
+            throw BackupError(.denied, "\(path) cannot be read: check its owner and permissions")
         }
         guard let record = try? ClusterRecord(file: bytes) else {
-            throw BackupError(.damaged, "\(path) is not a whole cluster.json: copy it again, or from another machine")
+            throw BackupError(.damaged, "\(path) is not a complete cluster.json: copy it again, or from another host")
         }
         guard let lost = LostCluster(KeptRecord(record: record, path: path), isBesideMembers: false) else { return nil }
         guard RecordFile.isRecord(path.dropFirst(lost.directory.count + 1)),
@@ -159,7 +159,7 @@ extension Takeover {
         let metadata = lost.cluster.metadata
         RecoveredStore.mark(&lost.cluster, spool: "./backups/\(metadata.namespace).\(metadata.name).after-\(lost.record.term)")
         if (try? EtcdCluster(stored: lost.cluster.storedBytes(), modRevision: 0)) == nil, lost.obstacle == nil {
-            lost.obstacle = "spec.backup.store cannot name \(found.label): copy the store to a place with a plainer name"
+            lost.obstacle = "spec.backup.store cannot name \(found.label): copy the store to a location with a simpler name"
         }
         return lost
     }

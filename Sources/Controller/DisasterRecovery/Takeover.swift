@@ -71,7 +71,7 @@ package struct Takeover: Sendable {
         guard !found.isEmpty || !stored.isEmpty else {
             let places = Set(self.directories + searched).sorted().joined(separator: ", ")
             throw CommandError(
-                .failed, "no cluster was found in \(places), nor on machines that have joined: name other places with --store")
+                .failed, "no cluster was found in \(places), or on joined hosts: give other locations with --store")
         }
         let chosen = try LostCluster.choose(found + stored, named: self.names)
         for lost in chosen where lost.cluster.spec.runtime.hosts != nil {
@@ -96,8 +96,8 @@ package struct Takeover: Sendable {
             var cluster = cluster
             guard self.replacesAuthorities else {
                 cluster.obstacle =
-                    "the key of its certificate authority cannot be read: \(why). Give a copy of that file with --key-file. "
-                    + "Without one, --new-authority gives it another authority, and its clients need new certificates"
+                    "the key of its CA cannot be read: \(why). Give a copy of that file with --key-file. If there "
+                    + "is none, --new-authority creates a new CA, and its clients need new certificates"
                 return cluster
             }
             do throws(CertificateError) { cluster.newAuthority = try self.newAuthority(for: cluster) } catch {
@@ -141,7 +141,8 @@ package struct Takeover: Sendable {
                 reason = "\(error)"
             }
         }
-        throw CertificateError("its authority cannot be replaced, as that takes a certificate of one of its members: \(reason)")
+        throw CertificateError(
+            "its CA cannot be replaced, because that requires a certificate of one of its members: \(reason)")
     }
 
     /// Why the cluster's certificates could not be renewed; nil where they can.
@@ -166,7 +167,7 @@ package struct Takeover: Sendable {
             do throws(ObjectStoreError) {
                 clusters[index].obstacle = try await self.namesakeObstacle(to: clusters[index], in: ObjectStore(client))
             } catch {
-                throw CommandError(.failed, "\(clusters[index].name) could not be looked for: \(error)")
+                throw CommandError(.failed, "the search for \(clusters[index].name) failed: \(error)")
             }
         }
         return clusters
@@ -217,10 +218,10 @@ package struct Takeover: Sendable {
         if namesake.metadata.uid == lost.record.uid {
             // Another controller has had it or its store since, and may be gone: this one can take it back.
             if ClusterPaths(namesake).cluster.term ?? 0 < lost.record.term { return nil }
-            return await Self.thread.run { self.lostTerm(of: namesake) } == nil ? "this controller has it already" : nil
+            return await Self.thread.run { self.lostTerm(of: namesake) } == nil ? "this controller already manages it" : nil
         }
         if namesake.hasNeverStarted { return nil }
-        return "this controller has another cluster of that name, with members: give the command another --data-dir, or delete "
+        return "this controller has another cluster of that name, with members: use another --data-dir, or delete "
             + "that cluster first"
     }
 
@@ -273,9 +274,9 @@ package struct Takeover: Sendable {
         let replaced = record.withoutKeys(identity: box.seal(Array(identity.utf8), for: record.cluster))
         let now = self.clock.now()
         guard let signer = replaced.authorities.last,
-            let id = try CertificateFacts.read(signer.certificate, from: "the authority's certificate").first?.id,
+            let id = try CertificateFacts.read(signer.certificate, from: "the CA's certificate").first?.id,
             let ends = try CertificateFacts.read(identity, from: "the member's certificate").first?.ends
-        else { throw CertificateError("the cluster has no certificate authority that signs") }
+        else { throw CertificateError("the cluster has no signing CA") }
         LostAuthority(id: id, changesAt: now + (ends - now) * 3 / 4).mark(&cluster)
         return replaced
     }

@@ -31,45 +31,47 @@ extension Alert {
     private static let ofService: [Alert] = [
         Alert(
             "QuorateNotActing", "absent(quorate_leader == 1)", minutes: 5, .warning,
-            "No controller acts: nobody replaces members or takes snapshots.",
-            advice: "Start one, or see in its log why it does not lead. Members go on without it.", part: "NotActing"),
+            "No controller is the leader, so no members are replaced and no snapshots are taken.",
+            advice: "Start one, or check its log for why it is not the leader. Members keep running without it.",
+            part: "NotActing"),
         Alert(
             "EtcdQuorumLost", Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch"), minutes: 1,
             .critical,
-            "No majority of the members answers: nothing can be written.",
-            advice: "Bring the missing members' machines back, or restore the cluster.", part: "Quorate"),
+            "A majority of the members is unreachable, so nothing can be written.",
+            advice: "Bring the missing members' hosts back, or restore the cluster.", part: "Quorate"),
         Alert(
             "EtcdDataLost", Self.holds("DataLost", "true") + Self.whileQuorate, minutes: 1, .critical,
             "A member's data directory is gone.",
-            advice: "Stop no member. Save what they still serve with a snapshot.", part: "DataLost"),
+            advice: "Do not stop any member. Take a snapshot of what they still serve.", part: "DataLost"),
         Alert(
             "EtcdClusterMixed", Self.holds("ClusterIDMismatch", "true"), minutes: 1, .critical,
-            "Members of another cluster answer at its addresses.",
-            advice: "Stop writing until it is clear whose members these are.", part: "ClusterIDMismatch"),
+            "Members of another cluster respond at its addresses.",
+            advice: "Stop writing until you know which cluster these members belong to.", part: "ClusterIDMismatch"),
         Alert(
             "EtcdAlarm", Self.holds("AlarmsActive", "true") + Self.unless("MemberDiffers"), minutes: 1, .critical,
-            "A member raised an alarm: its database is full, or its data is not that of the others.",
-            advice: "Raise the quota if the controller cannot make room; replace a member that is corrupt.",
+            "A member raised an alarm: its database is full, or its data differs from the others'.",
+            advice: "Raise the quota if the controller cannot free space. Replace a corrupt member.",
             part: "AlarmsActive"),
         Alert(
             "EtcdMemberDown",
             Self.holds("Degraded", "true") + Self.whileQuorate
                 + Self.unless("DataLost|ClusterIDMismatch|AuthenticationRequired")
                 + " unless on (namespace, cluster) (\(Self.holds("Available", "unknown")))", minutes: 10, .warning,
-            "Fewer members are ready than the spec asks for: the next loss may stop the cluster.",
-            advice: "See what keeps the controller from replacing the member.", part: "Degraded"),
+            "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
+            advice: "Check what blocks the controller from replacing the member.", part: "Degraded"),
         Alert(
             "EtcdUnobserved", Self.holds("Available", "unknown") + Self.unless("AuthenticationRequired"), minutes: 10, .warning,
-            "The controller cannot see the members, and changes nothing.",
-            advice: "Let the controller reach the members' machines and addresses again.", part: "Available"),
+            "The controller cannot observe the members, and changes nothing.",
+            advice: "Restore the controller's access to the members' hosts and addresses.", part: "Available"),
         Alert(
             "EtcdControllerRefused", Self.holds("AuthenticationRequired", "true"), minutes: 5, .warning,
             "The members refuse the controller: it takes no snapshots and changes no members.",
-            advice: "Give the controller the password of etcd's root.", part: "AuthenticationRequired"),
+            advice: "Give the controller the root password.", part: "AuthenticationRequired"),
         Alert(
             "EtcdCertificateExpiry", Self.holds("CertificateExpiry", "true"), minutes: 5, .warning,
             "A certificate expires soon, or has expired.",
-            advice: "Put a new one into the file that the condition names, or see what keeps the controller from issuing one.",
+            advice: "Put a new one in the file that the condition names, or check what blocks the controller from "
+                + "issuing one.",
             part: "CertificateExpiry"),
     ]
 
@@ -102,17 +104,17 @@ extension Alert {
                 + Self.unless("AuthenticationRequired")
                 + " unless on (namespace, cluster) (\(Self.holds("BackupVerified", "false")))",
             minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
-            advice: "Mend the backup store, then take a snapshot.", part: "BackupReady"),
+            advice: "Fix the backup store, then take a snapshot.", part: "BackupReady"),
         Alert(
             "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",
-            advice: "Take another snapshot, and look at the disk of the backup store.", part: "BackupVerified"),
+            advice: "Take another snapshot, and check the backup store's disk.", part: "BackupVerified"),
         // A newer one may be good again before Prometheus asks. The disk is no better for that.
         Alert(
             "EtcdOldBackupDamaged",
             "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) "
                 + "(\(Self.holds("BackupVerified", "false")))",
-            minutes: 0, .warning, "An older snapshot is damaged; the newest one is good.",
-            advice: "Look at the disk of the backup store. The alert ends with that snapshot.", part: "BackupVerified"),
+            minutes: 0, .warning, "An older snapshot is damaged. The newest one is intact.",
+            advice: "Check the backup store's disk. The alert resolves when that snapshot is removed.", part: "BackupVerified"),
     ]
 }

@@ -12,10 +12,10 @@ extension Alert {
             "MemberDown",
             "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) "
                 + "or etcd_server_has_leader{cluster!=''} == 0)" + Self.without("QuorumLost"), minutes: 10,
-            "{{ $labels.instance }} does not answer, or has no leader.", part: "Degraded"),
+            "{{ $labels.instance }} does not respond, or has no leader.", part: "Degraded"),
         Self.member(
             "SlowLog", Self.slowest("etcd_disk_wal_fsync_duration_seconds", "instance", over: "0.1"), minutes: 10,
-            "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to make its log durable."),
+            "WAL fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."),
         Self.member(
             "SlowCommits",
             Self.slowest("etcd_disk_backend_commit_duration_seconds", "instance", over: "0.25") + Self.without("SlowLog"),
@@ -23,8 +23,7 @@ extension Alert {
             "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit its database."),
         Self.member(
             "SlowNetwork", Self.slowest("etcd_network_peer_round_trip_time_seconds", "instance, To", over: "0.15"), minutes: 10,
-            "Messages from {{ $labels.instance }} to the member {{ $labels.To }} and back take "
-                + "{{ $value | humanizeDuration }}."),
+            "The round trip from {{ $labels.instance }} to the member {{ $labels.To }} takes {{ $value | humanizeDuration }}."),
         Self.member(
             "LeaderUnstable",
             "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4"
@@ -41,7 +40,8 @@ extension Alert {
             "(\(Self.quotaUsed) > 0.95 or \(Self.quotaUsed) "
                 + "and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes)",
             minutes: 10,
-            "The database of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its quota, and will soon reach it."
+            "The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota, and will "
+                + "soon reach it."
         ),
     ]
 
@@ -55,7 +55,7 @@ extension Alert {
                 + Self.without(
                     "QuorumLost|ClusterMixed|Alarm|ControllerRefused|MemberDiffers|Slow.+|LeaderUnstable|Overloaded"),
             minutes: 10, .warning, "{{ $value | humanizePercentage }} of the clients' requests fail.",
-            advice: "See in the members' logs which do, and why.", part: "RequestsFail")
+            advice: "Check the members' logs for the failing requests and their errors.", part: "RequestsFail")
     ]
 
     private static let quotaUsed =
@@ -79,7 +79,7 @@ extension Alert {
     ) -> Alert {
         var alert = Alert(
             "Etcd\(name)", "\(expression) unless on () (quorate_leader == 1)", minutes: minutes, severity, summary,
-            advice: "Start a controller: it says which member is the cause, and what helps.", part: part ?? name)
+            advice: "Start a controller: it reports which member is the cause, and the fix.", part: part ?? name)
         alert.isOfMembers = true
         return alert
     }

@@ -42,15 +42,15 @@ extension Panel {
         [
             Panel(
                 "State", as: .stat, levels: Self.urgencies + [Level(3, "purple", "unknown")],
-                "Of the most urgent trouble that the cluster has now.",
+                "The severity of the cluster's most urgent problem.",
                 [Query("max(\(Self.conditions.map(\.expression).joined(separator: " or "))) or vector(3)", "")]),
             Panel(
                 "Quorum", as: .stat, levels: [Level(0, "red", "lost"), Level(1, "green", "yes")],
-                "Whether a majority of the voters answers: without it nothing can be written.",
+                "Whether a majority of the voters responds. Without quorum, nothing can be written.",
                 [Query(Self.of("quorate_cluster_quorate"), "")]),
             Panel(
                 "Members missing", as: .stat, levels: [Level(0, "green", "none"), Level(1, "red")],
-                "Of those that the spec asks for.",
+                "Compared with the desired number.",
                 [
                     Query(
                         "clamp_min(\(Self.of("quorate_cluster_members_desired")) - ignoring (state) "
@@ -59,7 +59,7 @@ extension Panel {
             Panel(
                 "Quota used", as: .stat, unit: "percentunit",
                 levels: [Level(0, "green"), Level(0.8, "orange"), Level(0.95, "red")],
-                "By the largest database. At the quota the cluster refuses writes.",
+                "By the largest database. At the quota, the cluster refuses writes.",
                 [
                     Query(
                         "max(\(Self.of("quorate_member_database_size_bytes")) / "
@@ -68,21 +68,21 @@ extension Panel {
             Panel(
                 "Volume used", as: .stat, unit: "percentunit",
                 levels: [Level(0, "green"), Level(0.8, "orange"), Level(0.95, "red")],
-                "Of the fullest volume with a member's data.",
+                "Of the fullest data volume.",
                 [
                     Query(
                         "max(1 - \(Self.of("quorate_member_volume_free_bytes")) / "
                             + "\(Self.of("quorate_member_volume_size_bytes")))", "")
                 ]),
             Panel(
-                "Last snapshot", as: .stat, unit: "s", none: "none", "How long ago the last whole snapshot was taken.",
+                "Last snapshot", as: .stat, unit: "s", none: "none", "The age of the last complete snapshot.",
                 [Query("time() - \(Self.of("quorate_backup_last_success_timestamp_seconds"))", "")]),
             Panel(
-                "Certificates end in", as: .stat, unit: "s", none: "no TLS", "How long the first certificate lasts.",
+                "Certificates expire in", as: .stat, unit: "s", none: "no TLS", "The time until the first certificate expires.",
                 [Query("\(Self.of("quorate_cluster_certificate_expiry_timestamp_seconds")) - time()", "")]),
             Panel(
-                "Controller", as: .stat, levels: [Level(0, "red", "none acts"), Level(1, "green", "acts")], none: "none acts",
-                "Without one, these figures are unknown, and nobody replaces members or takes snapshots.",
+                "Controller", as: .stat, levels: [Level(0, "red", "no leader"), Level(1, "green", "acts")], none: "no leader",
+                "Without a leading controller these metrics are unknown, no members are replaced, and no snapshots are taken.",
                 [Query("max(quorate_leader)", "")]),
         ])
 
@@ -91,11 +91,11 @@ extension Panel {
         [
             Panel(
                 "Troubles", as: .timeline, levels: Self.urgencies,
-                "What the cluster has, and had: docs/troubles.md has a part for each.", Self.conditions),
+                "Current and past problems. docs/troubles.md has a section for each.", Self.conditions),
             Panel(
                 "Members", as: .timeline,
                 levels: [Level(0, "red", "silent"), Level(1, "green", "answers"), Level(2, "blue", "leads")],
-                "Whether they gave the controller their figures, and who leads.",
+                "Whether each member reports metrics, and which is the leader.",
                 [
                     Query(
                         "max by (member) (2 * \(Self.of("quorate_member_is_leader")) > 0 "
@@ -131,17 +131,17 @@ extension Panel {
         "Disks and network", columns: 3,
         [
             Panel(
-                "fsync of the log, p99", unit: "s", limit: 0.1,
-                "How long members take to make their log durable, at the 99th percentile. Every write waits for it.",
+                "WAL fsync, p99", unit: "s", limit: 0.1,
+                "WAL fsync latency at the 99th percentile. Every write waits for it.",
                 [Query(Self.slowest("quorate_member_wal_fsync_duration_seconds"))]),
             Panel(
-                "Commits of the database, p99", unit: "s", limit: 0.25,
-                "How long members take to write their database to disk, at the 99th percentile.",
+                "Database commits, p99", unit: "s", limit: 0.25,
+                "Database commit latency at the 99th percentile.",
                 [Query(Self.slowest("quorate_member_backend_commit_duration_seconds"))]),
             Panel(
                 "Round trips, p99", unit: "s", limit: 0.15,
-                "How long messages take to a peer and back, at the 99th percentile: the mean over a member's peers. One "
-                    + "whose network is slow lies above the others; two with a slow link between them lie together.",
+                "Peer round-trip time at the 99th percentile, averaged over a member's peers. A member with a slow "
+                    + "network is above the others; two members with a slow link between them are high together.",
                 [
                     // Without those of former peers, to whom nothing is sent.
                     Query(
@@ -154,25 +154,28 @@ extension Panel {
         "Load", columns: 4,
         [
             Panel(
-                "Changes of the leader in 15 minutes", limit: 4, "As each member saw them. No writes are taken meanwhile.",
+                "Leader changes in 15 minutes", limit: 4, "As seen by each member. No writes are accepted during an election.",
                 [Query("increase(\(Self.of("quorate_member_leader_changes_seen_total"))[15m])")]),
             Panel(
                 "Late heartbeats a minute", limit: 60, "Sent too late by the leader: its disk or its CPU is busy.",
                 [Query(Self.aMinute("quorate_member_heartbeat_send_failures_total"))]),
             Panel(
-                "Failed writes a minute", limit: 300, "Proposals that came to nothing, as in an election.",
+                "Failed writes a minute", limit: 300, "Proposals that failed, for example during an election.",
                 [Query(Self.aMinute("quorate_member_proposals_failed_total"))]),
             Panel(
-                "Slow applies a minute", limit: 30, "Requests that took longer than 100 ms to carry out.",
+                "Slow applies a minute", limit: 30, "Requests that took longer than 100 ms to apply.",
                 [Query(Self.aMinute("quorate_member_slow_apply_total"))]),
             Panel(
-                "Slow reads a minute", "Linearizable reads that waited long for the leader to confirm them.",
+                "Slow reads a minute", "Linearizable reads that waited long for the leader's confirmation.",
                 [Query(Self.aMinute("quorate_member_slow_read_indexes_total"))]),
             Panel(
-                "Writes that wait", limit: 1000, "Proposals that a majority has not stored yet.",
+                "Pending writes", limit: 1000, "Proposals that a majority has not stored yet.",
                 [Query(Self.of("quorate_member_proposals_pending"))]),
-            Panel("CPU", unit: "percentunit", "Of one processor.", [Query(Self.rate("quorate_member_cpu_seconds_total"))]),
-            Panel("Memory", unit: "bytes", "That members hold.", [Query(Self.of("quorate_member_resident_memory_bytes"))]),
+            Panel(
+                "CPU", unit: "percentunit", "As a share of one core.", [Query(Self.rate("quorate_member_cpu_seconds_total"))]),
+            Panel(
+                "Memory", unit: "bytes", "Resident memory of the members.",
+                [Query(Self.of("quorate_member_resident_memory_bytes"))]),
         ])
 
     private static let space = Section(
@@ -191,19 +194,19 @@ extension Panel {
                 "Log", unit: "bytes", limit: 1_073_741_824, "Size of its segments.",
                 [Query(Self.of("quorate_member_log_size_bytes"))]),
             Panel(
-                "Free space", unit: "bytes", "Of the volumes that members' data is on.",
+                "Free space", unit: "bytes", "Of the members' data volumes.",
                 [Query(Self.of("quorate_member_volume_free_bytes"))]),
         ])
 
     /// Of members' own metrics.
     private static let clients = Section(
-        "Clients: where Prometheus asks the members too", columns: 3,
+        "Clients (requires that Prometheus scrapes the members)", columns: 3,
         [
             Panel(
-                "Requests", unit: "reqps", "By the method of etcd's API.",
+                "Requests", unit: "reqps", "By etcd API method.",
                 [Query("sum by (grpc_method) (\(Self.rate("grpc_server_handled_total"))) > 0", "{{grpc_method}}")]),
             Panel(
-                "Requests that failed", unit: "reqps", "All of them, and by etcd's answer.",
+                "Requests that failed", unit: "reqps", "In total, and by status code.",
                 [
                     Query("sum(\(Self.rate("grpc_server_handled_total", ",grpc_code!='OK'")))", "all"),
                     Query(

@@ -29,7 +29,7 @@ extension ClusterPaths {
                 guard let relation = Self.relation(of: Self.canonical(path), to: Self.canonical(directory)) else { continue }
                 let message =
                     "\(path) \(relation) the \(kind) directory of \(other.cluster.key), \(directory): "
-                    + "\(self.cluster.key) needs one of its own"
+                    + "\(self.cluster.key) needs its own"
                 collisions.append(Collision(field: field, message: message))
             }
         }
@@ -45,7 +45,7 @@ extension ClusterPaths {
         return Collision(
             field: "spec.backup.store.\(kind.rawValue).prefix",
             message: "\(self.backups.path) \(relation) the backup store of \(other.cluster.key), \(other.backups.path): "
-                + "\(self.cluster.key) needs a prefix of its own")
+                + "\(self.cluster.key) needs its own prefix")
     }
 
     /// Why this cluster cannot adopt another one: a controller takes care of that already, and would put its members back.
@@ -56,18 +56,18 @@ extension ClusterPaths {
         if let id = adopted.clusterID, let number = UInt64(id, radix: 16), ids.contains(number) {
             return Collision(
                 field: "spec.bootstrap.adopt.clusterID",
-                message: "\(id) is the cluster of \(key): release that first, or change its spec instead")
+                message: "\(id) is already managed as \(key): release that cluster first, or change its spec instead")
         }
         let members = Set(other.status.members.map { String($0.endpoint.address) })
         guard let endpoint = adopted.endpoints.first(where: { members.contains(String($0.address)) }) else { return nil }
         return Collision(
             field: "spec.bootstrap.adopt.endpoints",
-            message: "\(endpoint) is a member of \(key): release that first, or change its spec instead")
+            message: "\(endpoint) is a member of \(key): release that cluster first, or change its spec instead")
     }
 
     private static func relation(of path: String, to other: String) -> String? {
         if path == other { return "is" }
-        if path.hasPrefix(other + "/") { return "lies in" }
+        if path.hasPrefix(other + "/") { return "is inside" }
         return other.hasPrefix(path + "/") ? "holds" : nil
     }
 

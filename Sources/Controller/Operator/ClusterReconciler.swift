@@ -90,7 +90,7 @@ public final class ClusterReconciler: Sendable {
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
         do {
-            try await self.end(others, "it was given for an earlier cluster of this name")
+            try await self.end(others, "it was requested for an earlier cluster of this name")
             return try await self.carryOut(decision, on: stored)
         } catch let error as ObjectStoreError where error.code == .unavailable || error.code == .refused {
             await self.startUnstored(decision, observed, on: stored)
@@ -115,7 +115,7 @@ public final class ClusterReconciler: Sendable {
         guard !own.isEmpty else { return }
         let action = Action.start(members: own)
         self.log.warning(
-            "\(action.description), though the status cannot be stored", metadata: ["cluster": "\(cluster.metadata.name)"])
+            "\(action.description), although the status cannot be stored", metadata: ["cluster": "\(cluster.metadata.name)"])
         var memory = decision.memory
         do {
             let outcome = try await self.executor.perform(action, on: cluster)
@@ -140,7 +140,8 @@ public final class ClusterReconciler: Sendable {
             planned.metadata.uid = mark
             _ = try await self.executor.perform(.forget, on: planned)
             self.log.notice(
-                "freed what an earlier version had marked for a plan", metadata: ["cluster": "\(cluster.metadata.name)"])
+                "released directories that an earlier version had reserved for a plan",
+                metadata: ["cluster": "\(cluster.metadata.name)"])
         }
         return await self.executor.observe(cluster)
     }
@@ -200,7 +201,7 @@ public final class ClusterReconciler: Sendable {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
             }
             // The job may have been queued for long.
-            guard mayAct() else { return failure("this controller no longer leads") }
+            guard mayAct() else { return failure("this controller is no longer the leader") }
             do {
                 return .success(try await executor.perform(action, on: cluster, progress: progress))
             } catch let error as ActionError {
@@ -238,7 +239,7 @@ public final class ClusterReconciler: Sendable {
         self.log.info(
             isGone
                 ? "The cluster is gone"
-                : "The cluster is gone; its object stays until these finalizers are removed: \(holders)",
+                : "The cluster is gone; its object remains until these finalizers are removed: \(holders)",
             metadata: ["cluster": "\(cluster.metadata.name)"])
         return nil
     }
@@ -354,25 +355,26 @@ public final class ClusterReconciler: Sendable {
         case .takeOver(let processes):
             PendingEvent(
                 .normal, "MembersTakenOver",
-                processes.sorted { $0.key < $1.key }.map { "\($0.value.name) is \($0.key) from now on" }
-                    .joined(separator: ", ") + ". Processes and data stay where they are.")
-        case .moveLeader(let to, _, _): PendingEvent(.normal, "LeaderMoved", "\(to) leads now.")
+                processes.sorted { $0.key < $1.key }.map { "\($0.value.name) is now named \($0.key)" }
+                    .joined(separator: ", ") + ". Their processes and data stay in place.")
+        case .moveLeader(let to, _, _): PendingEvent(.normal, "LeaderMoved", "\(to) is now the leader.")
         case .enableDowngrade(let level, _):
-            PendingEvent(.normal, "DowngradeEnabled", "The cluster goes back to etcd \(level), and then its members do.")
-        case .cancelDowngrade: PendingEvent(.normal, "DowngradeCancelled", "The cluster does not go back to an earlier etcd.")
+            PendingEvent(.normal, "DowngradeEnabled", "The cluster is being downgraded to etcd \(level). Its members follow.")
+        case .cancelDowngrade: PendingEvent(.normal, "DowngradeCancelled", "The downgrade was cancelled.")
         case .compact(let revision, _):
-            PendingEvent(.normal, "CompactionSucceeded", "History before revision \(revision) is gone.")
+            PendingEvent(.normal, "CompactionSucceeded", "The history before revision \(revision) was compacted.")
         case .defragment(let member, _): PendingEvent(.normal, "DefragmentationSucceeded", "\(member) was defragmented.")
         case .removeSnapshots(let old): PendingEvent(.normal, "SnapshotsRemoved", "Removed: \(Action.names(of: old)).")
         case .clearRemoved(let data):
-            PendingEvent(.normal, "RemovedDataCleared", "Deleted, as spec.recovery.keepRemoved says: \(data.message).")
+            PendingEvent(.normal, "RemovedDataCleared", "Deleted after spec.recovery.keepRemoved: \(data.message).")
         case .changeAuthority(let id):
-            PendingEvent(.normal, "AuthorityChanged", "The authority \(id) issues certificates from now on.")
+            PendingEvent(.normal, "AuthorityChanged", "New certificates are now issued by the CA \(id).")
         case .issueCertificates(let members, _):
-            PendingEvent(.normal, "CertificatesIssued", "\(members.joined(separator: ", ")) got new certificates.")
+            PendingEvent(.normal, "CertificatesIssued", "New certificates were issued for \(members.joined(separator: ", ")).")
         case .enableAuthentication:
-            PendingEvent(.normal, "AuthenticationEnabled", "Clients need a user from now on.")
-        case .changeRootPassword: PendingEvent(.normal, "RootPasswordChanged", "root has the password that spec.auth names.")
+            PendingEvent(.normal, "AuthenticationEnabled", "Clients must now authenticate.")
+        case .changeRootPassword:
+            PendingEvent(.normal, "RootPasswordChanged", "The root password was changed to the one in spec.auth.")
         default: nil
         }
     }

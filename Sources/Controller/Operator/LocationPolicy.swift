@@ -119,8 +119,8 @@ public struct LocationPolicy: Sendable {
         }
         return own.contains { Self.isWithin(path, $0) }
             ? nil
-            : "\(path) is not a backup of namespace \(namespace). Give the cluster its own keys for that bucket in "
-                + "spec.backup.store.s3.credentialsSecret, or \(remedy)"
+            : "\(path) is not a backup of namespace \(namespace). Give the cluster its own credentials for that "
+                + "bucket in spec.backup.store.s3.credentialsSecret, or \(remedy)"
     }
 
     private func isGranted(_ path: String, to namespace: String) -> Bool {

@@ -19,7 +19,7 @@ public struct StalenessReportingStore: ForwardingStore {
         cluster.status.conditions.append(
             Condition(
                 type: Self.condition, status: .false, reason: problem.reason,
-                message: "What is shown may be old. The controller's store takes no changes: \(problem)",
+                message: "This data may be stale. The controller's state store accepts no writes: \(problem)",
                 observedGeneration: cluster.metadata.generation, lastTransitionTime: problem.since))
         if cluster.status.phase == .running { cluster.status.phase = .degraded }
         return cluster

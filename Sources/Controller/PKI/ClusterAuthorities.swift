@@ -217,7 +217,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
     private static func trust(of record: AuthorityRecord) throws(CertificateError) -> MemberCertificates {
         let facts = try record.authorities.map { entry throws(CertificateError) in try Self.facts(entry) }
         guard let signer = record.authorities.lastIndex(where: { $0.signsSince != nil }) else {
-            throw CertificateError("\(record.cluster) has no certificate authority yet")
+            throw CertificateError("\(record.cluster) has no CA yet")
         }
         return MemberCertificates(
             server: "", peer: "", authorities: record.authorities.map(\.certificate).joined(),
@@ -239,8 +239,8 @@ package final class ClusterAuthorities: CertificateAuthorities {
         guard let tls = cluster.spec.tls, tls.client == nil else {
             let why =
                 cluster.spec.tls == nil
-                ? "the cluster speaks clear text: add tls: {} to its spec"
-                : "spec.tls.client names certificates of your own: ask their issuer for this one"
+                ? "the cluster uses plaintext: add tls: {} to its spec"
+                : "spec.tls.client names your own certificates: get this one from their issuer"
             throw ActionError(action: "Certify", reason: "Refused", message: why)
         }
         let now = self.clock.now()
@@ -248,7 +248,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
         // The authority is trusted for as long as this says, so it is stored before the certificate is given out.
         try await self.update(cluster, isForced: true) { (record) throws(CertificateError) in
             guard let index = record.issuerIndex else {
-                throw CertificateError("\(record.cluster) has no certificate authority yet")
+                throw CertificateError("\(record.cluster) has no CA yet")
             }
             let signer = try self.open(record.authorities[index], of: record)
             let ends = min(now + tls.certificateLifetime, signer.facts.ends)
@@ -257,7 +257,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
                 certificate: try signer.issue(.init(name: name, ends: ends), publicKey: publicKey, now: now),
                 authorities: record.authorities.map(\.certificate).joined(), ends: Timestamp(seconds: ends.seconds))
         }
-        guard let issued else { preconditionFailure("the authority that signs is in the record") }
+        guard let issued else { preconditionFailure("the CA that signs is in the record") }
         return issued
     }
 
@@ -375,8 +375,8 @@ package final class ClusterAuthorities: CertificateAuthorities {
     }
 
     private static func facts(_ entry: AuthorityRecord.Entry) throws(CertificateError) -> CertificateFacts {
-        guard let facts = try CertificateFacts.read(entry.certificate, from: "the authority's certificate").first else {
-            throw CertificateError("the authority has no certificate")
+        guard let facts = try CertificateFacts.read(entry.certificate, from: "the CA's certificate").first else {
+            throw CertificateError("the CA has no certificate")
         }
         return facts
     }
@@ -393,7 +393,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
                 try id.map { id throws(CertificateError) in try Self.facts(entry).id == id } ?? (entry.signsSince != nil)
             if isWanted { return try self.open(entry, of: record) }
         }
-        throw CertificateError("\(record.cluster) has no certificate authority yet")
+        throw CertificateError("\(record.cluster) has no CA yet")
     }
 
     /// - Parameter isMade: Whether to make the key file where it is missing: only to keep something new.
@@ -462,7 +462,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
     }
 
     private static func unreadable(_ error: ObjectStoreError) -> ActionError {
-        ActionError(action: "Certificates", reason: "StoreFailed", message: "the certificate authorities: \(error)")
+        ActionError(action: "Certificates", reason: "StoreFailed", message: "the CAs: \(error)")
     }
 
     private func make<Value>(_ body: () throws(CertificateError) -> Value) throws(ActionError) -> Value {

@@ -132,7 +132,7 @@ struct ClusterView {
 
     private static func foreignClusterMessage(_ probe: MemberProbe?, _ place: MemberLocation) -> String {
         let id = String(probe?.status?.header.clusterID ?? 0, radix: 16)
-        return "another cluster, \(id), answers at its port, \(place.clientURL)"
+        return "another cluster (\(id)) responds on its port, \(place.clientURL)"
     }
 
     /// Whether a member answers for another cluster: the one before a restore, whose machine was away then.

@@ -14,7 +14,7 @@ struct RuleResult {
     var requeueAfter: Duration
 
     static let idle = RuleResult(
-        why: "Nothing to do: the cluster is as its spec says.", requeueAfter: DecisionBuilder.steadyInterval)
+        why: "Nothing to do: the cluster matches its spec.", requeueAfter: DecisionBuilder.steadyInterval)
 }
 
 /// The input of `decide` and the decision so far. Rules read it and add to it.
@@ -99,7 +99,8 @@ package struct DecisionBuilder {
         if let failure = self.memory.failures[action.retryID] {
             let isEarly = failure.isTooEarly(at: self.now)
             let retry = failure.last + (isEarly ? Self.earlyPause : Self.backoff(afterFailures: failure.count))
-            let until = isEarly ? "etcd accepts it; it is asked twice a second" : "it succeeds: tried again at \(retry)"
+            let until =
+                isEarly ? "etcd accepts it; it is retried twice a second" : "it succeeds; the next attempt is at \(retry)"
             self.block(action.retryKey, failure.message, until: until, since: failure.first, isTransient: true)
             if retry > self.now {
                 if yielding { return nil }
@@ -112,16 +113,17 @@ package struct DecisionBuilder {
             // One observation may come too early to show the effect.
             if success.count > 1 {
                 self.block(
-                    action.retryKey, "it succeeded and changed nothing", until: "it has an effect: tried again at \(retry)",
+                    action.retryKey, "it succeeded, but had no effect",
+                    until: "it takes effect; the next attempt is at \(retry)",
                     isTransient: true)
             }
             if retry > self.now {
                 if yielding { return nil }
-                return self.wait("\(action.description) succeeded; its effect does not show yet.", for: retry - self.now)
+                return self.wait("\(action.description) succeeded, but its effect is not visible yet.", for: retry - self.now)
             }
         }
         if let job = self.resolveConflicts(of: action) {
-            self.block(action.retryKey, "\(job.action.description) is running", until: "it is done", isTransient: true)
+            self.block(action.retryKey, "\(job.action.description) is running", until: "it completes", isTransient: true)
             return yielding
                 ? nil : self.wait("\(action.description) waits for \(job.action.description).", for: Self.jobInterval)
         }
@@ -161,7 +163,7 @@ package struct DecisionBuilder {
         let failures = self.memory.sortedFailures.filter { !$0.isTooEarly(at: self.now) }.sorted { $0.action < $1.action }
         for failure in failures where !self.blocked.contains(where: { $0.action == failure.action }) {
             self.block(
-                failure.action, failure.message, until: "it is tried again if still needed", since: failure.first,
+                failure.action, failure.message, until: "it is retried, if it is still needed", since: failure.first,
                 isTransient: true)
         }
     }

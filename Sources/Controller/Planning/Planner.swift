@@ -69,9 +69,9 @@ public enum Planner {
     /// - Parameter reason: Of the condition `Synced`.
     private static func doubt(_ reason: String) -> String {
         switch reason {
-        case "SpecRejected": "Its spec file is refused, and nothing of it is in this plan."
-        case "NotRead": "Its spec file has changed since, and is not read yet."
-        case "Duplicate": "More than one spec file has the cluster."
+        case "SpecRejected": "Its spec file was rejected, so this plan does not include the file's changes."
+        case "NotRead": "Its spec file has changed, and has not been read yet."
+        case "Duplicate": "The cluster is defined in more than one spec file."
         default: "Its spec file differs from its current spec."
         }
     }
@@ -87,7 +87,7 @@ public enum Planner {
         if steps.isEmpty {
             return blocked.isEmpty
                 ? isAsFile
-                    ? "Nothing to do: the cluster is as its spec says." : "Nothing to do for the cluster's current spec."
+                    ? "Nothing to do: the cluster matches its spec." : "Nothing to do for the cluster's current spec."
                 : "Nothing can be done now: \(blocked[0].action) is blocked (\(blocked[0].reason))."
         }
         let worst = steps.map(\.risk).max { $0.rank < $1.rank } ?? .none

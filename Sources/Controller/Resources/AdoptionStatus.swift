@@ -69,14 +69,16 @@ extension AdoptionStatus: Fielded {
     package static var blank: AdoptionStatus { AdoptionStatus(source: AdoptSpec()) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("source", &self.source, .object, "What spec.bootstrap.adopt said when it was approved.", .required)
-        list.field("members", &self.members, .list(of: .object), "The members that the adopted cluster had.")
-        list.field("listed", &self.listed, .list(of: .text), "The ids of all members, as the controller last left them.")
+        list.field("source", &self.source, .object, "The value of spec.bootstrap.adopt when it was approved.", .required)
+        list.field("members", &self.members, .list(of: .object), "The original members of the adopted cluster.")
+        list.field("listed", &self.listed, .list(of: .text), "The IDs of all members after the controller's last change.")
         list.field(
-            "clientsLeft", &self.clientsLeft, .list(of: .text), "Addresses of clients that are connected to old members alone.",
+            "clientsLeft", &self.clientsLeft, .list(of: .text), "Addresses of clients that are connected only to old members.",
             isOmitted: self.clientsLeft.isEmpty)
         list.field("completedAt", &self.completedAt, .timestamp, "When the last member of the adopted cluster was removed.")
-        list.field("withdrawnAt", &self.withdrawnAt, .timestamp, "When the new members had left the cluster again.")
+        list.field(
+            "withdrawnAt", &self.withdrawnAt, .timestamp,
+            "When the new members left the cluster, if the adoption was withdrawn.")
     }
 }
 
@@ -84,12 +86,12 @@ extension FormerMember: Fielded {
     package static var blank: FormerMember { FormerMember(id: "", name: "", peerURLs: []) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("id", &self.id, .text, "The member's id in etcd, hexadecimal.", .required)
-        list.field("name", &self.name, .text, "The name that etcd lists it by; empty where it never started.")
-        list.field("peerURLs", &self.peerURLs, .list(of: .text), "The URLs at which other members reach it.")
+        list.field("id", &self.id, .text, "The member's etcd ID, in hexadecimal.", .required)
+        list.field("name", &self.name, .text, "The member's name in etcd. Empty if it never started.")
+        list.field("peerURLs", &self.peerURLs, .list(of: .text), "The member's peer URLs.")
         list.field(
             "clients", &self.clients, .list(of: .text), "Addresses that are connected to its client port.",
             isOmitted: self.clients.isEmpty)
-        list.field("removedAt", &self.removedAt, .timestamp, "When it stopped being a member.")
+        list.field("removedAt", &self.removedAt, .timestamp, "When it was removed from the cluster.")
     }
 }

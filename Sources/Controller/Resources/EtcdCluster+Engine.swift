@@ -38,15 +38,17 @@ extension Engine {
         let wanted = self.level
         if wanted < newest.level {
             let runs = "\(newest.member.version) wrote, which \(newest.member.name) runs"
-            if wanted < Self.oldestReturn { return "etcd \(self.version) cannot read what \(runs): stay at \(newest.level)" }
+            if wanted < Self.oldestReturn { return "etcd \(self.version) cannot read what \(runs): stay on \(newest.level)" }
             if wanted < newest.level.previous {
-                return "etcd goes back one minor release at a time, and \(newest.member.name) runs "
-                    + "\(newest.member.version): give \(newest.level.previous) first, and \(wanted) once every member runs that"
+                return "etcd downgrades one minor version at a time, and \(newest.member.name) runs "
+                    + "\(newest.member.version): set \(newest.level.previous) first, and \(wanted) once every member "
+                    + "runs that"
             }
         }
         if oldest.level.next < wanted {
-            return "etcd moves one minor release at a time, and \(oldest.member.name) runs \(oldest.member.version): give "
-                + "\(oldest.level.next) first, and \(wanted) once every member runs that"
+            return "etcd upgrades one minor version at a time, and \(oldest.member.name) runs "
+                + "\(oldest.member.version): set \(oldest.level.next) first, and \(wanted) once every member runs "
+                + "that"
         }
         return self.patchRefusal(of: members)
     }
@@ -66,8 +68,8 @@ extension Engine {
             return number.flatMap { Int($0) }.map { $0 < patch } ?? false
         }
         return early.map {
-            "etcd \(self.level) can only follow on \(needed) or later, and \($0.name) runs \($0.version): install the newest "
-                + "\(self.level.previous) and give its version first"
+            "upgrading to etcd \(self.level) requires \(needed) or later, and \($0.name) runs \($0.version): "
+                + "install the latest \(self.level.previous) and set that version first"
         }
     }
 }

@@ -107,8 +107,7 @@ public struct StorageSpec: Sendable, Hashable {
         // `512Ki` is taken for `512Mi`, and a small number for one that lacks its unit.
         let number = self.quota > 8192 ? self.quota >> 10 : self.quota
         let meant = self.quota <= 64 ? "\(number)Gi" : "\(max(16, number))Mi"
-        return "is \(self.quota) bytes, which the first writes fill: did you mean \(meant)? "
-            + "Give at least \(Self.text(Self.leastSensible))"
+        return "is only \(self.quota) bytes; did you mean \(meant)? Use at least \(Self.text(Self.leastSensible))"
     }
 
     /// The least quota that leaves a tenth free above a database of so many bytes. Below that the NOSPACE alarm stays.

@@ -37,7 +37,7 @@ extension JobStatus: Fielded {
         list.field("type", &self.type, .choice, "Snapshot, Verification, Retention, Defragmentation or Restore.", .required)
         list.field("target", &self.target, .text, "The snapshot, member or restore that the job works on.")
         list.field("startedAt", &self.startedAt, .timestamp, "When the job was started or queued.", .required)
-        list.field("message", &self.message, .text, "The progress, for people.", isOmitted: self.message.isEmpty)
+        list.field("message", &self.message, .text, "A description of the progress.", isOmitted: self.message.isEmpty)
         list.field("doneBytes", &self.doneBytes, .integer, "Bytes processed in the current phase.")
         list.field("totalBytes", &self.totalBytes, .integer, "Bytes expected in the current phase.")
         list.field("bytesPerSecond", &self.bytesPerSecond, .integer, "The average rate of the current phase.")

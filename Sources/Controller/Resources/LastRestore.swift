@@ -17,8 +17,8 @@ extension LastRestore: Fielded {
     package static var blank: LastRestore { LastRestore(name: "", startRevision: 0) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("name", &self.name, .text, "The name of the restore; empty for spec.bootstrap.restore.")
-        list.field("startRevision", &self.startRevision, .integer, "The revision that the cluster went on from.")
+        list.field("name", &self.name, .text, "The name of the restore. Empty for spec.bootstrap.restore.")
+        list.field("startRevision", &self.startRevision, .integer, "The revision from which the cluster continued.")
         list.field("movedAsideAs", &self.movedAsideAs, .text, "The unfinished restore that had moved the old data aside.")
     }
 }

@@ -167,7 +167,7 @@ public enum Manifest {
                     errors.append(
                         SpecError(
                             file: file, line: name.line, column: name.column, path: "metadata.name",
-                            message: "\(resource.kind) \(quoted(metadata.name)) is in line \(line) already"))
+                            message: "\(resource.kind) \(quoted(metadata.name)) is already defined in line \(line)"))
                 } else {
                     places[identity] = name.line
                     result.resources.append(ManifestResource(resource: resource, mark: root.mark))
@@ -209,7 +209,7 @@ public enum Manifest {
             }
             // Of two in one file its own errors tell.
             guard other.file != document.file else { return nil }
-            let message = "\(document.identity) is in \(other.place) already: neither is used until you remove one"
+            let message = "\(document.identity) is already defined in \(other.place): neither is used until you remove one"
             let path = "metadata.name"
             return (
                 document.identity,
@@ -248,7 +248,7 @@ public enum Manifest {
                 let name = Format.timeZone.read(zone, &form), !knowsZone(name)
             else { continue }
             reading.path = parents + ["timeZone"]
-            let _: Never? = reading.refuse(zone, "is not a time zone of this machine: see /usr/share/zoneinfo")
+            let _: Never? = reading.refuse(zone, "is not a time zone that this host knows: see /usr/share/zoneinfo")
             reading.path = []
         }
     }

@@ -20,12 +20,12 @@ extension Metric {
 
     // MARK: The controller
 
-    public static let isLeader = Metric("quorate_leader", .gauge, "1 while this controller is the one that acts.")
-    public static let queueDepth = Metric("quorate_workqueue_depth", .gauge, "Objects that wait for their turn.")
+    public static let isLeader = Metric("quorate_leader", .gauge, "1 while this controller is the leader.")
+    public static let queueDepth = Metric("quorate_workqueue_depth", .gauge, "Objects waiting in the work queue.")
     public static let reconcileDuration = Metric(
-        "quorate_reconcile_duration_seconds", .histogram, labels: ["kind"], "How long one pass over an object took.")
+        "quorate_reconcile_duration_seconds", .histogram, labels: ["kind"], "Duration of one reconciliation.")
     public static let reconcileErrors = Metric(
-        "quorate_reconcile_errors_total", .counter, labels: ["kind"] + Self.cluster, "Passes over an object that failed.")
+        "quorate_reconcile_errors_total", .counter, labels: ["kind"] + Self.cluster, "Reconciliations that failed.")
 
     // MARK: Clusters
 
@@ -33,15 +33,15 @@ extension Metric {
     /// is 1.
     public static let condition = Metric(
         "quorate_cluster_condition", .gauge, labels: Self.cluster + ["type", "status"],
-        "1 for the status that the condition has, true, false or unknown, and 0 for the other two.")
+        "1 for the condition's current status (true, false or unknown), and 0 for the other two.")
     public static let isQuorate = Metric(
-        "quorate_cluster_quorate", .gauge, labels: Self.cluster, "1 while a majority of the voters answers.")
+        "quorate_cluster_quorate", .gauge, labels: Self.cluster, "1 while the cluster has quorum.")
     public static let desiredMembers = Metric(
-        "quorate_cluster_members_desired", .gauge, labels: Self.cluster, "Members the spec asks for.")
+        "quorate_cluster_members_desired", .gauge, labels: Self.cluster, "Desired number of members.")
     public static let members = Metric(
-        "quorate_cluster_members", .gauge, labels: Self.cluster + ["state"], "Members of the cluster by their state.")
+        "quorate_cluster_members", .gauge, labels: Self.cluster + ["state"], "Members of the cluster, by state.")
     public static let isMemberLeader = Metric(
-        "quorate_member_is_leader", .gauge, labels: Self.member, "1 for the member that leads.")
+        "quorate_member_is_leader", .gauge, labels: Self.member, "1 for the member that is the leader.")
     public static let databaseSize = Metric(
         "quorate_member_database_size_bytes", .gauge, labels: Self.member, "Size of the member's database file.")
     public static let databaseInUse = Metric(
@@ -49,19 +49,19 @@ extension Metric {
         "How much of the member's database file is in use; defragmentation frees the rest.")
     public static let certificateExpiry = Metric(
         "quorate_cluster_certificate_expiry_timestamp_seconds", .gauge, labels: Self.cluster,
-        "When the first certificate of a cluster expires.")
+        "When the cluster's first certificate expires.")
     public static let lastBackupSuccess = Metric(
         "quorate_backup_last_success_timestamp_seconds", .gauge, labels: Self.cluster,
-        "When the last whole snapshot was taken.")
+        "When the last complete snapshot was taken.")
     public static let lastBackupVerified = Metric(
         "quorate_backup_last_verified_timestamp_seconds", .gauge, labels: Self.cluster,
-        "When a snapshot was last read whole and found good.")
+        "When a snapshot was last verified successfully.")
     public static let restoreDuration = Metric(
         "quorate_backup_restore_duration_seconds", .gauge, labels: Self.cluster,
-        "How long the last trial restore of a snapshot took.")
+        "Duration of the last trial restore of a snapshot.")
     public static let recoveryWindowStart = Metric(
         "quorate_backup_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
-        "The earliest moment that can be restored: when the oldest good snapshot was taken.")
+        "The start of the recovery window: when the oldest intact snapshot was taken.")
     public static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     public static let backupFailures = Metric(
@@ -70,45 +70,45 @@ extension Metric {
     // MARK: Members' own figures
 
     public static let metricsTime = Metric(
-        "quorate_member_figures_timestamp_seconds", .gauge, labels: Self.member, "When the member last gave its figures.")
+        "quorate_member_figures_timestamp_seconds", .gauge, labels: Self.member, "When the member's metrics were last read.")
     public static let logSyncs = Metric(
         "quorate_member_wal_fsync_duration_seconds", .histogram, labels: Self.member,
-        "How long the member's disk took to store what was appended to the log.")
+        "Latency of the member's WAL fsync.")
     public static let backendCommits = Metric(
         "quorate_member_backend_commit_duration_seconds", .histogram, labels: Self.member,
-        "How long the member took to commit its database.")
+        "Latency of the member's database commits.")
     /// `peer` is the other member's name, or its id where no member of the cluster has it.
     public static let roundTrips = Metric(
         "quorate_member_peer_round_trip_time_seconds", .histogram, labels: Self.member + ["peer"],
-        "How long messages took from the member to a peer and back.")
+        "Round-trip time from the member to a peer.")
     public static let leaderChanges = Metric(
-        "quorate_member_leader_changes_seen_total", .counter, labels: Self.member, "Changes of the leader that the member saw.")
+        "quorate_member_leader_changes_seen_total", .counter, labels: Self.member, "Leader changes that the member has seen.")
     public static let lateHeartbeats = Metric(
         "quorate_member_heartbeat_send_failures_total", .counter, labels: Self.member,
-        "Heartbeats that the member sent too late while it led.")
+        "Heartbeats that the member sent late as the leader.")
     public static let failedProposals = Metric(
-        "quorate_member_proposals_failed_total", .counter, labels: Self.member, "Proposals of the member that failed.")
+        "quorate_member_proposals_failed_total", .counter, labels: Self.member, "The member's failed proposals.")
     public static let pendingProposals = Metric(
-        "quorate_member_proposals_pending", .gauge, labels: Self.member, "Proposals of the member that wait to be committed.")
+        "quorate_member_proposals_pending", .gauge, labels: Self.member, "The member's pending proposals.")
     public static let slowApplies = Metric(
-        "quorate_member_slow_apply_total", .counter, labels: Self.member, "Entries that the member took long to apply.")
+        "quorate_member_slow_apply_total", .counter, labels: Self.member, "Entries that the member was slow to apply.")
     public static let slowReads = Metric(
         "quorate_member_slow_read_indexes_total", .counter, labels: Self.member,
-        "Linearizable reads that waited long for the leader to confirm them.")
+        "Linearizable reads that waited long for the leader's confirmation.")
     public static let quota = Metric(
         "quorate_member_quota_backend_bytes", .gauge, labels: Self.member,
         "The size of the database at which the member refuses writes.")
     public static let logSize = Metric(
-        "quorate_member_log_size_bytes", .gauge, labels: Self.member, "Size of the member's log segments.")
+        "quorate_member_log_size_bytes", .gauge, labels: Self.member, "Size of the member's WAL segments.")
     public static let volumeFree = Metric(
         "quorate_member_volume_free_bytes", .gauge, labels: Self.member,
-        "Free space of the volume that the member's data is on.")
+        "Free space on the member's data volume.")
     public static let volumeSize = Metric(
-        "quorate_member_volume_size_bytes", .gauge, labels: Self.member, "Size of the volume that the member's data is on.")
+        "quorate_member_volume_size_bytes", .gauge, labels: Self.member, "Size of the member's data volume.")
     public static let cpuTime = Metric(
-        "quorate_member_cpu_seconds_total", .counter, labels: Self.member, "Processor time that the member used.")
+        "quorate_member_cpu_seconds_total", .counter, labels: Self.member, "CPU time used by the member.")
     public static let residentMemory = Metric(
-        "quorate_member_resident_memory_bytes", .gauge, labels: Self.member, "Memory that the member holds.")
+        "quorate_member_resident_memory_bytes", .gauge, labels: Self.member, "Resident memory of the member.")
 }
 
 extension EtcdCluster {

@@ -50,9 +50,9 @@ public enum OneTimeRequests {
 
     /// What an order says whose cluster did not come in time.
     public static func waitedInVain(for name: String, until end: Timestamp?, near: String?) -> String {
-        let expired = end.map { "It expired at \($0) before it began" } ?? "Nothing was done"
+        let expired = end.map { "It expired at \($0) before it started" } ?? "Nothing was done"
         let hint = near.map { " Did you mean \($0)?" } ?? ""
-        return "\(expired): there is no cluster \(quoted(name)).\(hint) To give the order again, give it another name."
+        return "\(expired): there is no cluster \(quoted(name)).\(hint) To repeat the request, give it a new name."
     }
 }
 

@@ -14,15 +14,15 @@ public struct ResourceSchema: Sendable {
     public static let all = [
         ResourceSchema(
             EtcdCluster.self, Format<EtcdClusterSpec>.object,
-            "An etcd cluster: what its owner wants, and what the controller last saw."),
+            "An etcd cluster: its desired and its observed state."),
         ResourceSchema(
-            EtcdSnapshot.self, Format<EtcdSnapshotSpec>.object, "One snapshot of a cluster, taken by a schedule or by hand."),
+            EtcdSnapshot.self, Format<EtcdSnapshotSpec>.object, "One snapshot of a cluster, scheduled or on request."),
         ResourceSchema(EtcdRestore.self, Format<EtcdRestoreSpec>.object, "One restore of a cluster from its backups."),
         ResourceSchema(
             EtcdDrill.self, Format<EtcdDrillSpec>.object,
-            "A bad day that is practised on a copy of a cluster, once or by a schedule."),
+            "A failure drill on a copy of a cluster, run once or on a schedule."),
         ResourceSchema(
-            EtcdHost.self, Format<EtcdHostSpec>.object, "A machine on which an agent runs members for clusters."),
+            EtcdHost.self, Format<EtcdHostSpec>.object, "A host on which an agent runs members."),
     ]
 
     public static func of(_ type: (some Resource).Type) -> ResourceSchema? { self.all.first { $0.kind == type.kind } }

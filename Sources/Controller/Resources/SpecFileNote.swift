@@ -82,7 +82,7 @@ public struct SpecFileNote: Sendable, Hashable {
         wanted.runtime.complete(from: cluster.spec.runtime)
         var differences: [String] = []
         SpecStatement.compare(wanted.written, present.written, ["spec"]) { path, there, here in
-            let left = self.lines[path] == nil ? ", which leaves it out" : ""
+            let left = self.lines[path] == nil ? ", which omits it" : ""
             differences.append(
                 "\(path) is \(Self.words(here)), and \(Self.words(there)) in \(self.file):\(self.line(of: path))\(left)")
         }

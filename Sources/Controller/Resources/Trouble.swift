@@ -131,20 +131,23 @@ private struct Alarm: Sendable {
     static let grave: [Alarm] = [
         Alarm(
             "ClusterIDMismatch", .true, "Members of another cluster",
-            remedy: { _, _ in "Stop writing until it is clear whose members these are: see the data directories and ports." }),
+            remedy: { _, _ in
+                "Stop writing until you know which cluster these members belong to: check their data directories "
+                    + "and ports."
+            }),
         Alarm(
             "AlarmsActive", .true, "Data differs between members", when: { cluster, _ in cluster.status.hasAlarm(.corrupt) },
-            remedy: { _, _ in "Replace the member that is named, then: etcdctl alarm disarm" }),
+            remedy: { _, _ in "Replace the named member, then run: etcdctl alarm disarm" }),
         Alarm("MemberDiffers", .true, "Data differs between members"),
         Alarm(
             "DataLost", .true, reasons: ["LastCopy"], "Data on no disk",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.engine.kind == .native },
-            remedy: { name, _ in "Stop no member. Save what they still serve: quorate snapshot \(name)" }),
+            remedy: { name, _ in "Do not stop any member. Save what they still serve: quorate snapshot \(name)" }),
         // etcd opens its database anew for a snapshot, and ends when it next looks for old files.
         Alarm(
             "DataLost", .true, reasons: ["LastCopy"], "Data on no disk",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.engine.kind == .etcd },
-            remedy: { _, _ in "etcd ends within half a minute. Save what matters at once: etcdctl get --prefix \"\"" }),
+            remedy: { _, _ in "etcd will exit within 30 seconds. Save important keys now: etcdctl get --prefix \"\"" }),
         Alarm(
             "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.paused },
@@ -153,7 +156,7 @@ private struct Alarm: Sendable {
             "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused },
             remedy: { name, _ in
-                "Bring the missing members' machines back, or see what can be restored: quorate restore \(name)"
+                "Bring the missing members' hosts back, or see what can be restored: quorate restore \(name)"
             }),
         Alarm(
             "Available", .false, "Not available",
@@ -161,18 +164,18 @@ private struct Alarm: Sendable {
                 // A full database and one that differs are told of by their alarms.
                 !["Creating", "NoSpace", "Corrupt"].contains(condition.reason) && !cluster.isRestoring
             },
-            remedy: { name, _ in "See what its members say: quorate describe ec \(name)" }),
+            remedy: { name, _ in "Check the members' logs: quorate logs \(name)" }),
         Alarm(
             "AlarmsActive", .true, "Database full", when: { cluster, _ in !cluster.status.hasAlarm(.corrupt) },
             remedy: { _, _ in
-                "Writes are refused until the controller has made room. If it cannot, raise spec.storage.quota."
+                "Writes are refused until the controller has freed space. If it cannot, raise spec.storage.quota."
             }),
         Alarm(
             "Available", .unknown, reasons: ["StatusStale"], "Status is stale",
             remedy: { _, _ in "Check the controller's log, and the disk or hosts that have the members' data." }),
         Alarm(
             "Available", .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew },
-            remedy: { _, _ in "Let the controller see the members again; until then it changes nothing." }),
+            remedy: { _, _ in "Restore the controller's access to the members. Until then it changes nothing." }),
     ]
 
     /// Nothing is lost, and clients are served.
@@ -181,8 +184,10 @@ private struct Alarm: Sendable {
     private static let ofMembers: [Alarm] = [
         Alarm("AuthenticationRequired", .true, "Controller refused"),
         Alarm(
-            "StatusStored", .false, "Status may be old",
-            remedy: { _, _ in "Mend the disk or the etcd that has the controller's objects; until then it changes nothing." }),
+            "StatusStored", .false, "Status may be stale",
+            remedy: { _, _ in
+                "Fix the disk or the etcd cluster that holds the controller's state. Until then it changes nothing."
+            }),
         // The controller replaces such a member within seconds, where it may.
         Alarm(
             "DataLost", .true, reasons: ["Replaceable"], "Data directory gone",
@@ -195,14 +200,17 @@ private struct Alarm: Sendable {
                 let unhealthy = cluster.status.members.filter { $0.state == .unhealthy }
                 return unhealthy.compactMap(\.unhealthySince).min().map { $0 + .seconds(15) }
             },
-            remedy: { name, _ in "See its machine and its last words: quorate describe ec \(name)" }),
+            remedy: { name, _ in "Check its host and its log: quorate logs \(name)" }),
         Alarm(
             "Degraded", .true, reasons: ["TooFewMembers"], "Members missing", when: { cluster, _ in !cluster.isChanging },
-            remedy: { name, _ in "See what holds them up: quorate plan \(name)" }),
+            remedy: { name, _ in "See what blocks them: quorate plan \(name)" }),
         Alarm(
-            "Degraded", .true, "The controller fails",
+            "Degraded", .true, "Controller error",
             when: { _, condition in !["UnhealthyMembers", "TooFewMembers"].contains(condition.reason) },
-            remedy: { name, _ in "It tries again once this is mended: quorate describe ec \(name)" }),
+            remedy: { name, _ in
+                "Fix the error in the controller's log. It retries automatically; to see its next steps: quorate "
+                    + "plan \(name)"
+            }),
     ]
 
     private static let ofBackups: [Alarm] = [
@@ -210,11 +218,13 @@ private struct Alarm: Sendable {
             "BackupReady", .unknown, "Backups cannot be read", when: { cluster, _ in cluster.spec.backup != nil },
             remedy: { name, condition in
                 switch condition.reason {
-                case "StoreUnavailable": "See that the backup store runs and can be reached. It is asked again by itself."
-                case "StoreDenied": "Let the controller list, read, write and delete there, and see that its clock is right."
-                case "StoreFull": "Make room in the backup store, or keep fewer snapshots: spec.backup.retention"
-                case "StoreChanged": "See what else writes there, and give this cluster a place of its own: spec.backup.store"
-                default: "Mend the backup store. Then take a snapshot: quorate snapshot \(name)"
+                case "StoreUnavailable":
+                    "Check that the backup store is running and reachable. The controller retries automatically."
+                case "StoreDenied": "Allow the controller to list, read, write and delete there, and check its clock."
+                case "StoreFull": "Free space in the backup store, or keep fewer snapshots with spec.backup.retention."
+                case "StoreChanged":
+                    "Check what else writes there, and give this cluster its own location in spec.backup.store."
+                default: "Fix the backup store, then take a snapshot: quorate snapshot \(name)"
                 }
             }),
         Alarm(
@@ -222,7 +232,7 @@ private struct Alarm: Sendable {
             when: { cluster, _ in !cluster.isChanging && cluster.spec.backup?.suspend == false },
             remedy: { name, _ in "Take one: quorate snapshot \(name)" }),
         Alarm(
-            "BackupReady", .false, "Backups fail",
+            "BackupReady", .false, "Backups failing",
             when: { cluster, condition in cluster.spec.backup != nil && condition.reason != "NoSnapshot" },
             // A controller that has just begun needs a moment to catch up with the log.
             from: { _, condition in
@@ -233,39 +243,39 @@ private struct Alarm: Sendable {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
                 case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost": ""
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
-                case "ArchiveBehind": "See whether the backup store is full or slow."
-                case "SnapshotOverdue": "See what it waits for: quorate describe ec \(name)"
-                default: "Mend the backup store. Then take a snapshot: quorate snapshot \(name)"
+                case "ArchiveBehind": "Check whether the backup store is full or slow."
+                case "SnapshotOverdue": "See what it is waiting for: quorate plan \(name)"
+                default: "Fix the backup store, then take a snapshot: quorate snapshot \(name)"
                 }
             }),
         Alarm(
             "BackupVerified", .false, "Backup damaged",
             remedy: { name, _ in
-                "See the disk of the backup store. Older snapshots stay until a newer one has proven good; take one: "
+                "Check the backup store's disk. Older snapshots are kept until a newer one is verified; take one: "
                     + "quorate snapshot \(name)"
             }),
         Alarm(
-            "BackupVerified", .unknown, reasons: ["NotProven"], "Backup not proven",
-            remedy: { _, _ in "Mend what stands in the way; the next proof is made by the schedule." }),
+            "BackupVerified", .unknown, reasons: ["NotProven"], "Backup not verified",
+            remedy: { _, _ in "Fix the cause. The next verification runs on schedule." }),
         Alarm(
             "SchedulesReady", .false, "Schedule without a time zone",
-            remedy: { _, _ in "Correct timeZone in the spec, or install the machine's time zones (tzdata)." }),
+            remedy: { _, _ in "Correct timeZone in the spec, or install tzdata on the host." }),
     ]
 
     /// Found in members' figures. Their messages say what to do.
     private static let ofFigures: [Alarm] = [
-        Alarm("DiskFilling", .true, "Volume fills"), Alarm("LargeDatabase", .true, "Database fills"),
+        Alarm("DiskFilling", .true, "Volume filling"), Alarm("LargeDatabase", .true, "Database filling"),
         Alarm("LeaderUnstable", .true, "Frequent elections"), Alarm("SlowLog", .true, "Slow disk"),
         Alarm("SlowCommits", .true, "Slow disk"), Alarm("SlowNetwork", .true, "Slow network"),
-        Alarm("Overloaded", .true, "Overloaded"), Alarm("LogGrowing", .true, "Log grows"),
+        Alarm("Overloaded", .true, "Overloaded"), Alarm("LogGrowing", .true, "WAL growing"),
         Alarm("Fragmented", .true, "Database fragmented"),
     ]
 
     private static let ofSpecs: [Alarm] = [
-        Alarm("CertificateExpiry", .true, "Certificates end"),
+        Alarm("CertificateExpiry", .true, "Certificates expiring"),
         Alarm(
             "Synced", .false, reasons: ["SpecRejected"], "Spec file refused",
-            remedy: { _, _ in "Correct the file and save it: it is read again at once." }),
+            remedy: { _, _ in "Correct the file and save it. It is read again at once." }),
         Alarm(
             "Synced", .false, reasons: ["SpecRefused"], "Spec refused",
             remedy: { name, _ in "Correct the spec: kubectl edit etcdcluster \(name)" }),

@@ -124,11 +124,11 @@ public struct SnapshotVerification: Sendable, Hashable {
         let restored = self.restoreMilliseconds.map { "restored in \($0 / 1000).\($0 / 100 % 10) s" } ?? "restored"
         let replayed = self.replayedRevision.map { "; the WAL archive was replayed up to revision \($0)" } ?? ""
         return switch self.result {
-        case .checked: "its hash, pages and rows are sound"
+        case .checked: "its hash, pages and rows are intact"
         case .restored: "\(restored); there was nothing to compare its keys with\(replayed)"
-        case .compared: "\(restored); its keys are those that the member had\(replayed)"
+        case .compared: "\(restored); its keys match the member's\(replayed)"
         case .damaged: "damaged: \(self.message)"
-        case .unknown: "not proven: \(self.message)"
+        case .unknown: "not verified: \(self.message)"
         }
     }
 }

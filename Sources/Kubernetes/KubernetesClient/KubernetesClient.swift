@@ -169,7 +169,7 @@ public final class KubernetesClient: Sendable {
 
     private func pause(_ duration: Duration) async throws(KubernetesError) {
         do { try await self.clock.sleep(for: duration) } catch {
-            throw KubernetesError(.unavailable, "the request was given up before it was sent")
+            throw KubernetesError(.unavailable, "the request was cancelled before it was sent")
         }
     }
 
@@ -177,7 +177,7 @@ public final class KubernetesClient: Sendable {
     private static func object(_ response: KubernetesResponse) throws(KubernetesError) -> Node {
         guard (200..<300).contains(response.status) else { throw KubernetesError(response) }
         do { return try Node.read(json: response.body, limits: .kubernetes) } catch {
-            throw KubernetesError(.other, "the API server's answer is not JSON: \(error)")
+            throw KubernetesError(.other, "the API server's response is not JSON: \(error)")
         }
     }
 

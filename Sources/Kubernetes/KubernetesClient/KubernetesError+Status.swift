@@ -18,7 +18,7 @@ extension KubernetesError {
         let telling = causes.first { ["NamespaceTerminating", "DisruptionBudget"].contains($0) }
         let seconds = status?["details"]?["retryAfterSeconds"]?.int.map { Duration.seconds(Int64(clamping: $0)) }
         self.init(
-            Self.code(code, reason), status?["message"]?.string ?? "the API server answered \(code)",
+            Self.code(code, reason), status?["message"]?.string ?? "the API server responded with \(code)",
             reason: telling ?? reason, retryAfter: retryAfter ?? seconds)
     }
 

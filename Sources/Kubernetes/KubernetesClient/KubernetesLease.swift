@@ -47,9 +47,9 @@ public struct KubernetesLease: Sendable {
                 let version = found?["metadata"]?["resourceVersion"]?.string
                 defer { lastVersion = version }
                 if let held = try await self.campaign(for: found, &record, highest) {
-                    self.log("leads, term \(held.term)")
+                    self.log("became the leader, term \(held.term)")
                     await self.serve(held, record, lead)
-                    self.log("no longer leads, term \(held.term)")
+                    self.log("no longer the leader, term \(held.term)")
                 } else if let lastVersion, lastVersion != version {
                     await onOtherLeader()
                 }

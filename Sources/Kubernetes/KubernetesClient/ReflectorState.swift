@@ -82,7 +82,7 @@ struct ReflectorState: Sendable {
         } else if self.version != nil, failure == nil || failure?.code == .unavailable {
             if self.hasEvents || lasted >= .seconds(30) { return (.zero, nil) }
             if lasted < .seconds(1), failure == nil {
-                failure = KubernetesError(.unavailable, "the API server ended a watch at once")
+                failure = KubernetesError(.unavailable, "the API server closed a watch immediately")
             }
         }
         guard let failure else { return (.zero, nil) }

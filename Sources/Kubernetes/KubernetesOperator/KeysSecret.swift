@@ -51,7 +51,7 @@ package struct KeysSecret: KeysBackup {
             found = try await self.client.get(.secret, cluster.metadata.namespace, Self.name(cluster))
         } catch { throw Self.failure(cluster, error.message) }
         if let found, found["metadata"]?["labels"]?[Self.clusterLabel]?.string != cluster.metadata.name {
-            throw Self.failure(cluster, "it does not belong to this cluster: give it another name")
+            throw Self.failure(cluster, "it does not belong to this cluster: rename it")
         }
         return found
     }

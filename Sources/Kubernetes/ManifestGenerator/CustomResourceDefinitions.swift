@@ -85,7 +85,7 @@ public enum CustomResourceDefinitions {
                 ],
             ]),
         ]
-        let header = "# Made from the resource types; `UPDATE=1 swift test --filter ManifestFileTests` makes it again.\n"
+        let header = "# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.\n"
         return File(name: "\(type.plural).yaml", text: header + Node.mapping(document).yaml())
     }
 
@@ -93,7 +93,7 @@ public enum CustomResourceDefinitions {
         _ type: Object.Type, spec: Format<Spec>, status: Format<Status>
     ) -> Mapping {
         var statusSchema = status.schema(false)
-        statusSchema["description"] = "What the controller last saw. It alone writes here."
+        statusSchema["description"] = "The observed state. Only the controller writes it."
         statusSchema["x-kubernetes-preserve-unknown-fields"] = true
         let resource = ResourceSchema.of(type).map { Node.mapping($0.schema) }
         var specSchema = spec.schema(true)

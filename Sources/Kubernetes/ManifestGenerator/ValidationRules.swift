@@ -38,7 +38,7 @@ enum ValidationRules {
                 "!has(oldSelf.status) || !has(oldSelf.status.token) || "
                     + ["self", "oldSelf"].map { "!(\(self.isGibibytes(size, of: $0)))" }.joined(separator: " || ")
                     + " || \(self.number(size, of: "self")) >= \(self.number(size, of: "oldSelf"))",
-                "\(size) cannot become smaller: claims only grow"
+                "\(size) cannot be reduced: PVCs can only grow"
             ),
         ]
             + self.forbidding(

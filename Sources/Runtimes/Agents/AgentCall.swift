@@ -124,7 +124,7 @@ struct AgentMessage: Sendable {
 
     func value<Value: Decodable>(_ type: Value.Type) throws(RuntimeError) -> Value {
         do { return try JSONDecoder().decode(type, from: Data(self.head)) } catch {
-            throw RuntimeError(.other, "the other side speaks another version: \(error)")
+            throw RuntimeError(.other, "the other side uses another protocol version: \(error)")
         }
     }
 }

@@ -91,9 +91,9 @@ public struct JoinServer: Service {
             http1: { request, respond in Task { respond(await self.respond(to: request)) } })
         let own = HostAndPort(host: self.host, port: self.port)
         do { _ = try await server.start() } catch {
-            throw RuntimeError(.other, "--join-listen \(own): \(HTTPServer.listenProblem(error)); name another address")
+            throw RuntimeError(.other, "--join-listen \(own): \(HTTPServer.listenProblem(error)); choose another address")
         }
-        self.log.info("machines can join", metadata: ["address": "\(own)"])
+        self.log.info("hosts can join", metadata: ["address": "\(own)"])
         self.onRunning()
         try? await gracefulShutdown()
         await server.shutdown(grace: .seconds(5))
@@ -105,16 +105,16 @@ public struct JoinServer: Service {
             case (.GET, "/authority"): return HTTP1Response(.ok, "application/x-pem-file", try await self.registrar.authority())
             case (.POST, "/join"):
                 guard let wish = try? JSONDecoder().decode(JoinRequest.self, from: Data(request.body ?? [])) else {
-                    throw RuntimeError(.other, "the agent speaks another version")
+                    throw RuntimeError(.other, "the agent uses another protocol version")
                 }
                 let address = HostAndPort(request.peer)?.host ?? request.peer
                 let admission = try await self.registrar.admit(wish, from: address)
                 self.log.notice("\(wish.name) joined", metadata: ["address": "\(admission.host)"])
                 return HTTP1Response(.ok, body: AgentMessage(admission).encoded)
-            default: return HTTP1Response(.notFound, "text/plain", "machines join here, and nothing else\n")
+            default: return HTTP1Response(.notFound, "text/plain", "this address is only for hosts to join\n")
             }
         } catch {
-            self.log.warning("refused a machine: \(error)", metadata: ["address": "\(request.peer)"])
+            self.log.warning("refused a host: \(error)", metadata: ["address": "\(request.peer)"])
             return HTTP1Response(.forbidden, body: AgentMessage(error).encoded)
         }
     }
@@ -133,7 +133,8 @@ extension AgentIdentity {
         disk: any Disk
     ) async throws(RuntimeError) -> String {
         guard let token = JoinToken(text) else {
-            throw RuntimeError(.other, "that is not a token: quorate host token, at the controller, prints the whole command")
+            throw RuntimeError(
+                .other, "that is not a token: run quorate host token on the controller's host to get the whole command")
         }
         guard HostAndPort(controller) != nil else {
             throw RuntimeError(.other, "--join takes HOST:PORT, such as 10.0.0.10:7301 or [fd00::10]:7301, not \(controller)")
@@ -156,7 +157,7 @@ extension AgentIdentity {
         let response = try result.get()
         try self.store(response, key: pair, on: disk)
         return
-            "this machine has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"
+            "this host has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"
             + (response.remark.map { "; \($0)" } ?? "")
     }
 }
@@ -178,7 +179,7 @@ private struct JoinClient {
         let text = String(decoding: response.body, as: UTF8.self)
         guard JoinToken.fingerprint(of: text) == token.fingerprint else {
             throw RuntimeError(
-                .refused, "the server at \(self.controller) is not the controller that made the token: nothing was sent to it"
+                .refused, "the server at \(self.controller) is not the controller that issued the token: nothing was sent to it"
             )
         }
         return text
@@ -192,7 +193,7 @@ private struct JoinClient {
         let body = (try? JSONEncoder().encode(request)).map { [UInt8]($0) } ?? []
         let response = try await self.send(.POST, "/join", body, security)
         guard let message = AgentMessage(received: response.body) else {
-            throw RuntimeError(.other, "\(self.controller) answers with status \(response.status)")
+            throw RuntimeError(.other, "\(self.controller) responded with status \(response.status)")
         }
         guard response.status == 200 else { throw try message.value(RuntimeError.self) }
         return try message.value(JoinResponse.self)
@@ -207,7 +208,7 @@ private struct JoinClient {
             let response = try await self.http.execute(request: request, deadline: .now() + .seconds(30)).get()
             return (response.status.code, response.body.map { Array($0.readableBytesView) } ?? [])
         } catch {
-            throw RuntimeError(.unreachable, "the controller at \(self.controller) does not answer: \(error)")
+            throw RuntimeError(.unreachable, "the controller at \(self.controller) does not respond: \(error)")
         }
     }
 }

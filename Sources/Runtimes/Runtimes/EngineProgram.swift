@@ -97,13 +97,13 @@ extension EngineChoice {
         case (.native, "3.5"), (.native, "3.6"), (.native, "3.7"):
             return RuntimeError(
                 .engineMissing,
-                "found no quorate to run members of etcd \(isLevel) with\(seen): put it back to \(native ?? "where it was"), "
-                    + "or set spec.engine.binaryDirectory to the directory that holds it")
+                "found no quorate binary to run members of etcd \(isLevel) with\(seen): restore it to "
+                    + "\(native ?? "its previous location"), or set spec.engine.binaryDirectory to the directory that "
+                    + "holds it")
         case (.native, _):
             return RuntimeError(
                 .engineMissing,
-                "no native engine \(self.version)\(seen): it keeps the API and disk of etcd 3.5 to 3.7; use version 3.5, "
-                    + "3.6 or 3.7")
+                "no native engine \(self.version)\(seen): it supports etcd 3.5 to 3.7; use version 3.5, 3.6 or 3.7")
         case (.etcd, let level):
             let advice =
                 switch level {
@@ -112,9 +112,9 @@ extension EngineChoice {
                     "install it from https://github.com/etcd-io/etcd/releases and set spec.engine.binaryDirectory to its "
                         + "directory"
                 }
-            let words = found.isEmpty ? " (there is no etcd at all)" : seen
+            let words = found.isEmpty ? " (no etcd is installed)" : seen
             return RuntimeError(
-                .engineMissing, "no etcd \(self.version) on this machine\(words): \(advice), or use type Native")
+                .engineMissing, "no etcd \(self.version) on this host\(words): \(advice), or use type Native")
         }
     }
 }

@@ -152,7 +152,7 @@ extension RuntimeConfiguration {
             Character(Unicode.Scalar(byte)).isLetter || Character(Unicode.Scalar(byte)).isNumber || "-_.".utf8.contains(byte)
         }
         guard !member.isEmpty, isPlain, !member.hasPrefix("."), member != removedName, member.utf8.count <= 128 else {
-            throw RuntimeError(.other, "\"\(member)\" is not a name a member can have")
+            throw RuntimeError(.other, "\"\(member)\" is not a valid member name")
         }
         return MemberDirectory(path: try self.directory() + "/" + member)
     }

@@ -34,10 +34,11 @@ extension RuntimeConfiguration {
         if let owner = record.owner {
             if owner.uid == self.uid { return .owned }
             if owner.uid == nil, owner.cluster == self.key { return .unmarked }
-            return .foreign(owner.uid == nil ? "was kept when \(owner.cluster) was deleted" : "is of cluster \(owner.cluster)")
+            return .foreign(
+                owner.uid == nil ? "was kept when \(owner.cluster) was deleted" : "belongs to cluster \(owner.cluster)")
         }
         guard self.names(record.name) else {
-            return .foreign("has no owner's mark, and is not named like a member of \(self.name)")
+            return .foreign("has no recorded owner, and is not named like a member of \(self.name)")
         }
         switch try contents() {
         // It is empty, so nothing is lost if it belongs to another.
@@ -46,7 +47,7 @@ extension RuntimeConfiguration {
         case .cluster, .unknown:
             // A restore that an earlier controller began.
             if let token = record.origin?.token, token == self.token { return .unmarked }
-            return .foreign("has no owner's mark, and its data is not known to belong to \(self.key)")
+            return .foreign("has no recorded owner, and its data is not known to belong to \(self.key)")
         }
     }
 }
@@ -123,7 +124,7 @@ extension ProcessRuntime {
         }
         let place = MemberDirectory(path: ([base[...]] + parts.prefix(first == removedName ? 2 : 1)).joined(separator: "/"))
         guard let record = try place.record(on: self.disk) else {
-            throw RuntimeError(.refused, "\(path) is in no place of \(cluster.key)")
+            throw RuntimeError(.refused, "\(path) is not in a member directory of \(cluster.key)")
         }
         if case .foreign(let whose) = try self.claim(of: cluster, on: record, in: place) {
             throw RuntimeError(.refused, "\(place.path) \(whose)")

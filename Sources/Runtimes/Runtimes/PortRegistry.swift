@@ -175,8 +175,8 @@ private func requireOwn(_ directory: String) throws(RuntimeError) {
         if info.st_mode & S_IFMT == S_IFDIR, isOwned, isClosed { continue }
         throw RuntimeError(
             .refused,
-            "\(path) is not this user's own directory, so the ports recorded there cannot be trusted: "
-                + "remove it, or set XDG_RUNTIME_DIR")
+            "\(path) is not owned by this user, so the ports recorded there cannot be trusted: remove it, or set "
+                + "XDG_RUNTIME_DIR")
     }
 }
 

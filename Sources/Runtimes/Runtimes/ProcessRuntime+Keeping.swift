@@ -18,9 +18,9 @@ extension ProcessRuntime {
                 // Who took the cluster over since wants its members to run too.
                 cluster.term = try self.term(of: cluster)
                 _ = try await self.start(member, of: cluster, with: start.options)
-                remarks.append("\(member) had ended and was started again")
+                remarks.append("\(member) exited, and was restarted")
             } catch {
-                remarks.append("\(member) ended and could not be started: \(error)")
+                remarks.append("\(member) exited, and could not be restarted: \(error)")
             }
         }
         return remarks

@@ -31,7 +31,7 @@ extension ProcessRuntime {
         for member: String, in directory: MemberDirectory, of cluster: RuntimeConfiguration, _ security: MemberSecurity?
     ) throws(RuntimeError) -> MemberRecord {
         guard try self.processes(on: [directory.data]).isEmpty else {
-            throw RuntimeError(.refused, "a process runs on \(directory.data), which is not a member's place")
+            throw RuntimeError(.refused, "a process is running on \(directory.data), which is not a member's directory")
         }
         // Data without a place is of unknown origin. It is kept, but not under this member's name.
         if try !directory.isEmpty(on: self.disk) {
@@ -82,16 +82,16 @@ extension ProcessRuntime {
     ) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         guard try self.record(in: directory, of: cluster) != nil else {
-            throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+            throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
         }
         let lock = try await self.lock(directory)
         guard var record = try directory.record(on: self.disk) else {
-            throw RuntimeError(.refused, "\(member) lost its place while it was given certificates")
+            throw RuntimeError(.refused, "the directory of \(member) disappeared while its certificates were written")
         }
         // Without new ones it keeps its own, and trusts others beside.
         if certificates.server.isEmpty, record.certificates == nil {
             throw RuntimeError(
-                .refused, "\(member) needs a certificate, and the key of the authority is lost: replace that authority first")
+                .refused, "\(member) needs a certificate, but the CA's key is lost: replace the CA first")
         }
         try RuntimeError.onDisk { () throws(DiskError) in
             try self.disk.makeDirectory(directory.certificates)
@@ -114,7 +114,7 @@ extension ProcessRuntime {
         _ = try self.record(in: directory, of: cluster)
         let lock = try await self.lock(directory)
         guard try self.table.scan(for: [directory.data]).isEmpty else {
-            throw RuntimeError(.refused, "\(member) still runs: stop it first")
+            throw RuntimeError(.refused, "\(member) is still running: stop it first")
         }
         let safe = String(label.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "_") ? $0 : "-" })
         let record = try self.record(in: directory, of: cluster)
@@ -151,7 +151,7 @@ extension ProcessRuntime {
         try self.requireTerm(of: cluster)
         let members = try await self.members(of: cluster)
         if let running = members.first(where: { $0.pid != nil }) {
-            throw RuntimeError(.refused, "\(running.place.name) still runs: stop all members of \(cluster.name) first")
+            throw RuntimeError(.refused, "\(running.place.name) is still running: stop all members of \(cluster.name) first")
         }
         // Move it aside first, so that a half-deleted member is never taken for a whole one after a crash.
         for member in members { _ = try await self.retire(member.place.name, of: cluster, label: "deleted") }
@@ -221,7 +221,7 @@ extension ProcessRuntime {
     ) async throws(RuntimeError) -> DataRequest? {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {
-            throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+            throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
         }
         if try self.holds(origin, directory, record) { return nil }
         try self.refuseUnlessEmpty(directory, member)
@@ -233,7 +233,7 @@ extension ProcessRuntime {
     ) async throws(RuntimeError) {
         let directory = try cluster.memberDirectory(member)
         guard let record = try self.record(in: directory, of: cluster) else {
-            throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+            throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
         }
         if try self.holds(origin, directory, record) { return }
         try self.refuseUnlessEmpty(directory, member)
@@ -241,7 +241,7 @@ extension ProcessRuntime {
         let lock = try await self.lock(directory)
         try self.refuseUnlessEmpty(directory, member)
         guard var current = try directory.record(on: self.disk) else {
-            throw RuntimeError(.refused, "\(member) lost its place while its data was written")
+            throw RuntimeError(.refused, "the directory of \(member) disappeared while its data was written")
         }
         // Write the record first, so that it always describes the data in place.
         current.origin = origin
@@ -274,7 +274,7 @@ extension ProcessRuntime {
 
     private func refuseUnlessEmpty(_ directory: MemberDirectory, _ member: String) throws(RuntimeError) {
         guard try self.table.scan(for: [directory.data]).isEmpty else {
-            throw RuntimeError(.refused, "\(member) still runs: stop it first")
+            throw RuntimeError(.refused, "\(member) is still running: stop it first")
         }
         guard try directory.isEmpty(on: self.disk) else {
             throw RuntimeError(.refused, "\(directory.data) holds data: retire \(member) first")

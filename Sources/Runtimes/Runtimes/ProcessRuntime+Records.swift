@@ -68,8 +68,8 @@ extension ProcessRuntime {
         let time = Timestamp(seconds: found.term / 1_000_000)
         throw RuntimeError(
             .refused,
-            "another controller took \(cluster.key) over, \(time): this one does nothing there any more. End this one, or "
-                + "have it take the cluster back: quorate run --recover")
+            "another controller took over \(cluster.key), \(time), so this one no longer manages it. Stop this "
+                + "controller, or take the cluster back with quorate run --recover")
     }
 
     /// Nil where there is none, or a damaged one, which the next replaces.

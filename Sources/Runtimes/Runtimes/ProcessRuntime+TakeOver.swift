@@ -150,10 +150,10 @@ extension ProcessRuntime {
             throw RuntimeError(.refused, obstacle)
         }
         if let record = try self.record(in: directory, of: cluster) { return try record.place(in: directory, of: process) }
-        guard let registry = self.registry else { throw RuntimeError(.refused, "in a pod there is no process to take over") }
+        guard let registry = self.registry else { throw RuntimeError(.refused, "a pod has no process to adopt") }
         // It may have ended meanwhile, and another may have its number.
         guard let (now, command) = found, now.dataDirectory == process.dataDirectory, now.clusterID == process.clusterID
-        else { throw RuntimeError(.refused, "\(process.name) has changed or exited since it was found: look again") }
+        else { throw RuntimeError(.refused, "\(process.name) has changed or exited since it was found: try again") }
         guard let client = now.clientURLs.first.flatMap({ MemberAddress($0) }),
             let peer = now.peerURLs.first.flatMap({ MemberAddress($0) })
         else { throw RuntimeError(.refused, "\(process.name) has no URL") }
@@ -210,7 +210,7 @@ extension MemberRecord {
     /// Its place, if it is that of this very process.
     fileprivate func place(in directory: MemberDirectory, of process: FoundProcess) throws(RuntimeError) -> MemberLocation {
         guard self.taken?.dataDirectory == process.dataDirectory else {
-            throw RuntimeError(.refused, "\(self.name) has a place already: \(process.name) needs another name")
+            throw RuntimeError(.refused, "\(self.name) is already provisioned: \(process.name) needs another name")
         }
         return self.place(in: directory)
     }
@@ -240,25 +240,26 @@ extension FoundCommand {
     /// - Parameter directory: Its data directory, if its files are this machine's.
     func obstacle(visible directory: String?, _ restarter: Restarter?) -> String? {
         if self.isHidden {
-            return "\(self.name) is another user's: run Quorate there as root, or as that user"
+            return "\(self.name) belongs to another user: run Quorate there as root, or as that user"
         }
         if let restarter { return restarter.obstacle(to: self.name) }
         guard directory != nil else { return Restarter.container(isPod: false).obstacle(to: self.name) }
         if let file = self.unreadFile {
             return
-                "\(file), by which \(self.name) is configured, could not be read as one setting per line: start it with flags"
+                "\(file), the configuration file of \(self.name), could not be read as one setting per line: start "
+                + "the member with flags"
         }
         if let log = self.settings["wal-dir"] {
-            return "\(self.name) has its log apart from its data, in \(log): replace the members one by one instead, without "
-                + "--in-place"
+            return "\(self.name) keeps its WAL separately, in \(log): replace the members one at a time instead, "
+                + "without --in-place"
         }
         if self.settings["auto-tls"] == "true" || self.settings["peer-auto-tls"] == "true" {
-            return "\(self.name) makes certificates for itself (--auto-tls), which nobody can check: give it files first"
+            return "\(self.name) generates its own certificates (--auto-tls), which cannot be verified: give it "
+                + "certificate files first"
         }
         if self.settings["client-cert-allowed-cn"] != nil {
             return
-                "\(self.name) lets in clients by client-cert-allowed-cn, for which there is no flag: take it out of its file "
-                + "first"
+                "\(self.name) uses client-cert-allowed-cn, which has no flag: remove it from its configuration file first"
         }
         return nil
     }

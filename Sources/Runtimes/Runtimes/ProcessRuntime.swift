@@ -259,21 +259,21 @@ public actor ProcessRuntime: Runtime {
         _ = try self.allPlaces(of: cluster)
         let engine = try await self.engine(for: cluster.engine)
         guard try self.record(in: directory, of: cluster) != nil else {
-            throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+            throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
         }
         let lock = try await self.lock(directory)
         try await self.waitForChild(in: directory)
         // Nothing is awaited from here to the start, so that no other call comes between the check and the start. The lock
         // keeps other controllers out.
         guard var record = try self.look(at: directory, of: cluster) else {
-            throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+            throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
         }
         if let process = try self.processes(on: [directory.data])[directory.data] {
             return try self.inspect(directory, record, process)
         }
         let data = try directory.dataState(ran: record.ran, on: self.disk)
         guard data != .lost else {
-            throw RuntimeError(.refused, "\(member) lost its data: it may only come back as a new member")
+            throw RuntimeError(.refused, "\(member) lost its data, and can only rejoin as a new member")
         }
         guard try !directory.isLocked(on: self.disk) else {
             throw RuntimeError(.refused, "\(directory.data) is in use by a process that is not visible from here")
@@ -310,7 +310,7 @@ public actor ProcessRuntime: Runtime {
             try ProcessHandle(pid)?.signal(SIGKILL)
             throw RuntimeError(
                 .startFailed,
-                "\(engine.path) runs, but could not be found again: members of type Etcd must run under the name etcd")
+                "\(engine.path) is running, but could not be found again: members of type Etcd must run under the name etcd")
         }
         try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         return try await self.watchStart(in: directory, hadData: data == .present)
@@ -343,7 +343,7 @@ public actor ProcessRuntime: Runtime {
             let member = try self.inspect(directory, record, process)
             try self.note(member.data, record, in: directory)
             guard process != nil else {
-                throw RuntimeError(.startFailed, "\(record.name) ended at once: \(member.lastOutput ?? "it was stopped")")
+                throw RuntimeError(.startFailed, "\(record.name) exited immediately: \(member.lastOutput ?? "it was stopped")")
             }
             if !hadData && member.data == .present || self.clock.uptime() >= deadline { return member }
             try await self.pause(.milliseconds(10))
@@ -373,7 +373,7 @@ public actor ProcessRuntime: Runtime {
             while !handle.hasEnded && self.clock.uptime() < deadline { try await self.pause(.milliseconds(10)) }
             if handle.hasEnded { return }
         }
-        throw RuntimeError(.other, "process \(process.pid) on \(directory.data) does not end, even when killed")
+        throw RuntimeError(.other, "process \(process.pid) on \(directory.data) does not exit, even after SIGKILL")
     }
 
     func pause(_ duration: Duration) async throws(RuntimeError) {

@@ -10,16 +10,16 @@ enum Restarter: Hashable, Sendable {
     func obstacle(to name: String) -> String {
         switch self {
         case .unit(let unit):
-            return "\(unit.name) of systemd would start \(name) again: turn that off with `\(unit.command)`, which leaves the "
-                + "process running"
+            return "the systemd unit \(unit.name) would restart \(name): disable that with `\(unit.command)`, which "
+                + "leaves the process running"
         case .supervisor(let supervisor):
-            return "\(supervisor) would start \(name) again: take it out of the care of \(supervisor), and start it without"
+            return "\(supervisor) would restart \(name): remove it from \(supervisor), and start it directly"
         case .container(let isPod):
             let what =
                 isPod
-                ? "a pod of Kubernetes, which the kubelet would start again, and which ends when its manifest is moved out of "
-                    + "/etc/kubernetes/manifests" : "a container, which would end with what runs it"
-            return "\(name) runs in \(what): replace the members one by one instead, without --in-place"
+                ? "a Kubernetes pod, which the kubelet would restart, and which stops when its manifest is moved "
+                    + "out of /etc/kubernetes/manifests" : "a container, which would stop with its runtime"
+            return "\(name) runs in \(what): replace the members one at a time instead, without --in-place"
         }
     }
 }

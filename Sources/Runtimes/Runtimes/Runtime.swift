@@ -134,7 +134,7 @@ extension Runtime {
     public func takeOver(
         _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
     ) async throws(RuntimeError) -> MemberLocation {
-        throw RuntimeError(.refused, "\(process.name) cannot be taken over in place: members of \(cluster.name) run elsewhere")
+        throw RuntimeError(.refused, "\(process.name) cannot be adopted in place: members of \(cluster.name) run elsewhere")
     }
 
     /// A place on this machine for a member that speaks clear text.

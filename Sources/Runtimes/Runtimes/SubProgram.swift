@@ -13,7 +13,7 @@ public enum SubProgram {
     public static func run(
         _ arguments: [String], in directory: String, log: String, clock: any WallClock
     ) async throws(RuntimeError) -> Int32 {
-        guard let program = executable() else { throw RuntimeError(.startFailed, "the file of this program is not known") }
+        guard let program = executable() else { throw RuntimeError(.startFailed, "the path of this binary is unknown") }
         let command = Command(
             program: program, arguments: arguments, environment: ProcessInfo.processInfo.environment, directory: directory,
             output: .file(log))

@@ -30,7 +30,7 @@ extension ProcessRuntime {
             do {
                 try await self.clock.sleep(for: .milliseconds(10))
                 if self.clock.uptime() < deadline { continue }
-                failure = RuntimeError(.other, "\(program) did not end within \(timeLimit)")
+                failure = RuntimeError(.other, "\(program) did not exit within \(timeLimit)")
             } catch {
                 failure = RuntimeError(.other, "\(program) was cancelled")
             }

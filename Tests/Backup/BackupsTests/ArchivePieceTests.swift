@@ -57,7 +57,7 @@ import Testing
             refuses(Array(bytes[..<index]), "the first \(index) bytes")
         }
         refuses(bytes + [0], "a byte more")
-        refuses([UInt8](repeating: 0x20, count: 1 << 17), "no line")
+        refuses([UInt8](repeating: 0x20, count: 1 << 17), "line of JSON")
     }
 
     /// A sound checksum proves nothing about who made it.

@@ -124,9 +124,9 @@ import Testing
         let look = #expect(throws: RecoveryError.self) { try Verify.run(kine.path, disk: self.disk) }
         #expect(look?.what.contains("restore-files --from \(kine.path)") == true, "\(String(describing: look))")
         let log = #expect(throws: RecoveryError.self) { try Verify.run("\(kine.path)-wal", disk: self.disk) }
-        #expect(log?.what.contains("log of an SQLite file") == true, "\(String(describing: log))")
+        #expect(log?.what.contains("WAL of an SQLite file") == true, "\(String(describing: log))")
         let directory = #expect(throws: RecoveryError.self) { try Verify.run(self.directory.path, disk: self.disk) }
-        #expect(directory?.what.contains("name state.db") == true, "\(String(describing: directory))")
+        #expect(directory?.what.contains("give the state.db") == true, "\(String(describing: directory))")
         let both = #expect(throws: RecoveryError.self) {
             try Restore.run(RestoreRequest(from: [kine.path, "/nowhere"], to: "\(kine.path).new"), disk: self.disk)
         }

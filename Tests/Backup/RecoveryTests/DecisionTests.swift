@@ -93,12 +93,12 @@ import Testing
             Issue.record("revision 149 is compacted")
             return
         }
-        #expect(compacted == "revision 149 was compacted: the oldest that can be reached is 150")
+        #expect(compacted == "revision 149 was compacted: the oldest restorable revision is 150")
         guard case .unreachable(let beyond) = choose(snapshots, nil, .revision(281)) else {
             Issue.record("revision 281 is beyond the end")
             return
         }
-        #expect(beyond == "revision 281 is not reached: the sources end at 280")
+        #expect(beyond == "revision 281 is not available: the sources end at 280")
         // The log begins after the earlier one, so only taking back reaches between them.
         #expect(choose(snapshots, 200...400, .revision(200)) == .rewind(1))
         // From the first entry on, nothing else is needed.

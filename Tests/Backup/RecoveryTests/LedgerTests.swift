@@ -88,7 +88,7 @@ import Testing
             ),
             ("does not follow", [Self.row(2, "a"), Self.row(3, "a")]),
             ("whose earlier ones are gone", [Self.row(2, "a"), Self.row(3, "b", create: 2, version: 2)]),
-            ("deletes a key that was not there", [Self.row(2, "b"), ("key", Self.key(3, tombstone: true), tombstone)]),
+            ("deletes a key that did not exist", [Self.row(2, "b"), ("key", Self.key(3, tombstone: true), tombstone)]),
             (
                 "holds more than its key",
                 [
@@ -99,7 +99,7 @@ import Testing
             ("is attached to lease 5", [Self.row(2, "a", lease: 5)]),
             ("is not a key and value", [("key", Self.key(2), [0xFF, 0xFF])]),
             ("not a valid revision", [("key", [1, 2, 3], [])]),
-            ("has another id in its row", [("lease", ClusterIdentity.bigEndian(5), LeaseRecord(id: 6, ttl: 3).encoded())]),
+            ("has another ID in its row", [("lease", ClusterIdentity.bigEndian(5), LeaseRecord(id: 6, ttl: 3).encoded())]),
             ("s left of", [("lease", ClusterIdentity.bigEndian(5), LeaseRecord(id: 5, ttl: 3, remainingTTL: 9).encoded())]),
             ("is not described by JSON", [("members", Array("5".utf8), Array(#"{"id":6}"#.utf8))]),
             (
@@ -109,7 +109,7 @@ import Testing
                     ("members_removed", Array("5".utf8), Array("removed".utf8)),
                 ]
             ),
-            ("which is not there", [("authUsers", Array("u".utf8), User(name: Array("u".utf8), roles: ["r"]).encoded())]),
+            ("which does not exist", [("authUsers", Array("u".utf8), User(name: Array("u".utf8), roles: ["r"]).encoded())]),
             ("consistent_index has 3 bytes", [("meta", Array("consistent_index".utf8), [1, 2, 3])]),
         ]
         for (place, (what, rows)) in table.enumerated() {
@@ -156,7 +156,7 @@ import Testing
         let found = verdict.findings.map(\.what)
         #expect(verdict.findings.contains { $0.offset == page + 8 }, "\(found)")
         #expect(found.contains { $0.contains("says that it is of revision 1") }, "\(found)")
-        #expect(found.contains { $0.contains("this row is no LeaseRecord") }, "\(found)")
+        #expect(found.contains { $0.contains("this row is not a LeaseRecord") }, "\(found)")
         #expect(verdict.hashKV == nil)
     }
 }

@@ -24,7 +24,7 @@ import Testing
         let member = MemberRecord(id: 7, name: "m", peerURLs: ["http://127.0.0.1:2380"])
         #expect(inspection.facts.database?.members == [member])
         #expect(inspection.isSound)
-        #expect(inspection.findings.contains { !$0.isDamage && $0.what.contains("behind the log") })
+        #expect(inspection.findings.contains { !$0.isDamage && $0.what.contains("behind the WAL") })
     }
 
     @Test("Of a database alone, confState tells who votes")

@@ -68,7 +68,7 @@ import WriteAheadLog
         world.now = world.now + .seconds(3600)
         world.controller.turn(following: world.log.path, world.now)
         let news = world.controller.mirror.takeNews()
-        #expect(news.count == 1 && news.first?.contains("had lost \(newest.name), which was sent again") == true, "\(news)")
+        #expect(news.count == 1 && news.first?.contains("had lost \(newest.name), which was uploaded again") == true, "\(news)")
         #expect(world.controller.mirror.loss == nil && world.controller.conflicts == 0)
         let after = try self.catalog
         #expect(after.damaged == [:] && after.closed.starts(with: before.closed))
@@ -145,7 +145,7 @@ import WriteAheadLog
         world.controller.archiver.close()
         world.controller = self.controller("/other")
         try world.write(1)
-        #expect(world.controller.failure?.contains("no snapshot yet from which an archive could begin") == true)
+        #expect(world.controller.failure?.contains("no snapshot yet from which an archive could start") == true)
         #expect(try ArchiveRoot("/other", disk: self.disk).locations().isEmpty)
     }
 }

@@ -125,7 +125,7 @@ import Testing
         #expect(resolved.parts == report.parts && resolved.losses == report.losses, "\(target)")
         #expect(resolved.meaning == report.meaning && resolved.time == report.time, "\(target)")
         if case .beforeDelete = target {
-            #expect(resolved.meaning == "\(key) was deleted last by revision \(resolved.revision + 1)")
+            #expect(resolved.meaning == "\(key) was last deleted by revision \(resolved.revision + 1)")
         }
         let unreachable = Self.request(made, .beforeDelete("\\xff"))
         #expect(throws: RecoveryError.self) {

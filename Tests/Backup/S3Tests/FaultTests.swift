@@ -187,7 +187,7 @@ import Testing
         self.store.change { state in for number in 0..<20 { state.faults[number] = .cutRequest } }
         let error = trouble { () throws(BackupError) in _ = try files.list("") }
         #expect(error?.code == .unavailable)
-        #expect(error?.message == "s3://bucket: LIST: 127.0.0.1:9 does not answer: it closed the connection")
+        #expect(error?.message == "s3://bucket: LIST: 127.0.0.1:9 does not respond: it closed the connection")
         #expect(self.store.state.withLock { $0.count } == 4)
     }
 
@@ -235,7 +235,7 @@ import Testing
         let files = try self.store.files()
         self.store.change { state in for number in 0..<4 { state.faults[number] = .status(500, "InternalError") } }
         let error = trouble { () throws(BackupError) in _ = try files.list("") }
-        #expect(error?.code == .unavailable && error?.message.contains("whether it has room") == true)
+        #expect(error?.code == .unavailable && error?.message.contains("free space") == true)
     }
 
     @Test("Credentials are read again once the store refuses them")

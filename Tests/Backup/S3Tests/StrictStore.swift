@@ -117,7 +117,7 @@ final class StrictStore: S3Transport {
         response.headers["date"] = httpDate(self.now)
         response.headers["content-length"] = "\(response.body.count)"
         if request.method == "HEAD" { response.body = [] }
-        guard response.body.count <= call.maxBytes else { throw S3TransportError("it sends more than was asked for") }
+        guard response.body.count <= call.maxBytes else { throw S3TransportError("it sent more than was requested") }
         return S3HTTPResponse(status: response.status, headers: response.headers, body: response.body)
     }
 

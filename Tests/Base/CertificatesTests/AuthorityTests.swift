@@ -63,7 +63,7 @@ struct AuthorityTests {
         #expect(refusal(member, member).hasPrefix("/pki/ca.crt: cannot issue certificates"))
         #expect(refusal(own.certificate, own.certificate) == "/pki/ca.key: holds no private key (PEM)")
         let certificate = try #require(GoldenAuthorities.certificates["rsa"])
-        #expect(refusal(certificate, key, Self.now + Self.year * 200).hasPrefix("/pki/ca.crt: the authority expired at "))
+        #expect(refusal(certificate, key, Self.now + Self.year * 200).hasPrefix("/pki/ca.crt: the CA expired at "))
     }
 
     @Test("a secret opens with its key file and its context alone")
@@ -92,7 +92,7 @@ struct JoinTokenTests {
         let token = try #require(JoinToken(text))
         #expect(token.fingerprint == JoinToken.fingerprint(of: own.certificate))
         #expect(token.refusal(by: own, now: now) == nil)
-        #expect(token.refusal(by: other, now: now)?.contains("not made by this controller") == true)
+        #expect(token.refusal(by: other, now: now)?.contains("not issued by this controller") == true)
         #expect(token.refusal(by: own, now: now + .seconds(60))?.contains("has expired") == true)
         // A later end takes another proof.
         let longer = try #require(JoinToken("z" + text))

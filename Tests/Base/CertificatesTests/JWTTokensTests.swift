@@ -56,14 +56,14 @@ struct JWTTokensTests {
     @Test(
         "A setting that cannot be used says what is wrong, and nothing of a key",
         arguments: [
-            ("jwt", "sign-method is to be one of HS256"),
-            ("jwt,sign-method=none,priv-key=/keys/rsa", "sign-method is to be one of HS256"),
+            ("jwt", "sign-method must be one of HS256"),
+            ("jwt,sign-method=none,priv-key=/keys/rsa", "sign-method must be one of HS256"),
             ("jwt,sign-method=EdDSA,priv-key=/keys/rsa", "/keys/rsa: expected an Ed25519 key"),
             ("jwt,sign-method=RS256", "needs priv-key or pub-key"),
             ("jwt,sign-method=HS256", "needs priv-key"),
-            ("jwt,sign-method=RS256,priv-key", "expected options such as ttl=10m"),
+            ("jwt,sign-method=RS256,priv-key", "expected comma-separated options such as ttl=10m"),
             ("jwt,sign-method=RS256,sign-method=RS512", "sign-method is there twice"),
-            ("jwt,sign-method=RS256,priv-key=/keys/rsa,ttl=soon", "ttl is to be a duration"),
+            ("jwt,sign-method=RS256,priv-key=/keys/rsa,ttl=soon", "ttl must be a duration"),
             ("jwt,sign-method=RS256,priv-key=/keys/none", "/keys/none"),
             ("jwt,sign-method=RS256,priv-key=/keys/p256", "/keys/p256: expected an RSA key"),
             ("jwt,sign-method=ES256,priv-key=/keys/p384", "/keys/p384: expected a key on the curve P-256"),

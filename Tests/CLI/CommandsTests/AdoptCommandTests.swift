@@ -71,7 +71,7 @@ struct AdoptCommandTests {
         (etcd.listenAddresses["http://10.0.0.9:2379"], etcd.listenAddresses["http://localhost:2379"]) = (1, 3)
         let old = try await Self.look(etcd)
         #expect(old.members[1].status == nil && old.members[2].status == nil)
-        #expect(old.members[1].failure == "another member answers at http://10.0.0.9:2379")
+        #expect(old.members[1].failure == "another member responds at http://10.0.0.9:2379")
         #expect(old.members[2].failure?.contains("--endpoints") == true)
     }
 
@@ -207,13 +207,13 @@ struct AdoptCommandTests {
         try await obstacle("NOSPACE") { $0.alarms = [AlarmMember(memberID: 2, alarm: .noSpace)] }
         try await obstacle("CORRUPT") { $0.alarms = [AlarmMember(memberID: 2, alarm: .corrupt)] }
         try await obstacle("never started") { $0.members.append(Member(id: 9, peerURLs: ["http://10.0.0.9:2380"])) }
-        try await obstacle("no learners") { $0.version = "3.3.27" }
+        try await obstacle("not support learners") { $0.version = "3.3.27" }
         try await obstacle("k3s") { $0.keys = ["/bootstrap/0123456789ab", "/registry/pods/default/a"] }
         try await obstacle("only root may change") { $0.hasUsers = true }
         try await obstacle("certificates") { $0 = OldEtcd(scheme: "https") }
         try await obstacle("does not say where", Self.wish { $0.place = nil }) { _ in }
-        try await obstacle("would not reach", Self.wish { $0.place = .address("127.0.0.1") }) { _ in }
-        try await obstacle("other machines cannot reach") { $0.members[0].peerURLs = ["http://localhost:2380"] }
+        try await obstacle("could not reach", Self.wish { $0.place = .address("127.0.0.1") }) { _ in }
+        try await obstacle("other hosts cannot reach") { $0.members[0].peerURLs = ["http://localhost:2380"] }
     }
 
     @Test("Clients that need no certificate yet are told of, and are in the way of members that stay")
@@ -224,7 +224,7 @@ struct AdoptCommandTests {
             var request = Self.wish { $0.authority = files }
             change(&request)
             let found = AdoptionFinding.all(of: old, for: request)
-            return found.filter { $0.text.contains("need no certificate") }.map(\.isObstacle)
+            return found.filter { $0.text.contains("do not need a certificate") }.map(\.isObstacle)
         }
         #expect(obstacles { _ in } == [false])
         #expect(obstacles { $0.isInPlace = true } == [true])
@@ -239,7 +239,9 @@ struct AdoptCommandTests {
         etcd.hasUsers = true
         let findings = AdoptionFinding.all(of: try await Self.look(etcd), for: Self.wish { $0.passwordFile = "/password" })
         #expect(findings.allSatisfy { !$0.isObstacle }, "\(findings)")
-        for text in ["users and no TLS", "e is a learner", "b does not answer", "etcd-node1", "API servers at 10.0.0.1"] {
+        for text in [
+            "authentication but no TLS", "e is a learner", "b does not answer", "etcd-node1", "API servers at 10.0.0.1",
+        ] {
             #expect(findings.contains { $0.text.contains(text) }, "\(text)")
         }
     }

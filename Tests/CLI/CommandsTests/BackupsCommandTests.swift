@@ -94,9 +94,9 @@ struct BackupsCommandTests {
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
         #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
         report.stretches = []
-        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("none in between.") })
+        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("point-in-time recovery is not possible.") })
         let empty = BackupsView.lines(BackupReport(time: days[0]), of: "orders")
-        #expect(empty == ["orders has no snapshot that could be restored."])
+        #expect(empty == ["orders has no restorable snapshot."])
     }
 
     @Test("Of a bucket it says what it has without the controller's machine")
@@ -104,19 +104,19 @@ struct BackupsCommandTests {
         var report = Self.report
         func told() -> String { BackupsView.lines(report, of: "orders").joined(separator: "\n") }
         report.stored = report.window
-        #expect(told().contains("\nThe bucket alone has all of that.\n"))
+        #expect(told().contains("\nAll of it is in the bucket.\n"))
         report.stored?.latest = Self.time("20T08:48:20")
         report.unsent = UnsentLog(revisions: 12, seconds: 41)
         #expect(
             told().contains(
                 """
 
-                The bucket alone has it from 2026-12-14T00:00:00Z to 2026-12-20T08:48:20Z.
-                Only the controller's machine has the last 12 revisions, since 41s ago.
+                The bucket covers 2026-12-14T00:00:00Z to 2026-12-20T08:48:20Z.
+                Only the controller's host has the last 12 revisions, since 41s ago.
 
                 """))
         report.unsent?.revisions = nil
-        #expect(told().contains("\nOnly the controller's machine has what came since then, 41s ago: the bucket has not"))
+        #expect(told().contains("\nOnly the controller's host has the writes since then, 41s ago: the bucket has not"))
     }
 
     private static let store = "file:///srv/backups/orders/orders-scheduled-202612"
@@ -130,13 +130,14 @@ struct BackupsCommandTests {
         \(Self.store)20t000000z.snapshot
 
         The next snapshot is due at 2026-12-21T00:00:00Z, and removes 1 of these.
-        Any moment from 2026-12-14T00:00:00Z to 2026-12-20T08:49:00Z can be restored, but for these gaps:
+        Any point in time from 2026-12-14T00:00:00Z to 2026-12-20T08:49:00Z can be restored, except for these gaps:
           2026-12-14T00:00:00Z to 2026-12-19T00:00:02Z
 
         To restore
           the newest snapshot                                          quorate restore orders
           another snapshot                                             quorate restore orders --from SNAPSHOT
-          a moment from 2026-12-19T00:00:02Z to 2026-12-20T08:49:00Z   quorate restore orders --to-time 2026-12-20T08:49:00Z
+          a point in time from 2026-12-19T00:00:02Z to 2026-12-20T08:49:00Z   quorate restore orders --to-time \
+        2026-12-20T08:49:00Z
 
         """
 }

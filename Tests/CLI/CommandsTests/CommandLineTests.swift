@@ -215,7 +215,7 @@ struct CommandLineTests {
         let known = ManifestFiles.read([zoned.path], knowsZone: { $0 == "Europe/Berln" })
         #expect(known.errors.isEmpty && known.objects.count == 1)
         let unknown = ManifestFiles.read([zoned.path], knowsZone: { _ in false })
-        let place = #"\#(zoned.path):7:15: spec.backup.timeZone: "Europe/Berln": is not a time zone of this machine"#
+        let place = #"\#(zoned.path):7:15: spec.backup.timeZone: "Europe/Berln": is not a time zone that this host knows"#
         #expect(unknown.objects.isEmpty && unknown.errors.count == 1 && unknown.errors[0].hasPrefix(place))
     }
 

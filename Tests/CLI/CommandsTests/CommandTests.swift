@@ -190,7 +190,7 @@ struct CommandTests {
         } _: { controller, address in
             let recorder = Recorder()
             #expect(await recorder.run(["snapshot", "orders", "--wait"], at: address) == .failed)
-            #expect(recorder.notes.contains("cannot be taken: there is no bucket b; make it\nThe controller goes on trying"))
+            #expect(recorder.notes.contains("cannot be taken: there is no bucket b; make it\nThe controller keeps retrying"))
             #expect(controller.requests.map(\.method) == [.GET, .POST, .GET], "it is not withdrawn")
         }
     }
@@ -257,7 +257,7 @@ struct CommandTests {
                 guard let sent = try? EtcdCluster(json: request.body) else { return .status(400, "BadRequest", "no cluster") }
                 if request.method == .PUT, stored.losses > 0 {
                     stored.losses -= 1
-                    return .status(409, "Conflict", "it was changed meanwhile")
+                    return .status(409, "Conflict", "it was changed concurrently")
                 }
                 if stored.cluster?.spec != sent.spec { stored.version += 1 }
                 stored.cluster = sent
@@ -295,7 +295,7 @@ struct CommandTests {
             let recorder = Recorder()
             #expect(await recorder.run(["apply", "-f", file.path], at: address) == .done)
             #expect(recorder.out == "etcdcluster/orders created\n")
-            #expect(recorder.notes == "etcdcluster/orders is being deleted; the new one is made once it is gone\n")
+            #expect(recorder.notes == "etcdcluster/orders is being deleted; the new one will be created afterwards\n")
             #expect(controller.requests.last?.method == .POST)
             looks.withLock { $0 = -1_000_000 }
             let hasty = Recorder()
@@ -326,7 +326,7 @@ struct CommandTests {
             let recorder = Recorder()
             #expect(await recorder.run(["apply", "-f", file.path], at: address) == .failed)
             #expect(recorder.out == "etcdcluster/orders configured\n")
-            #expect(recorder.notes.contains("from now on with deletionPolicy Delete"), "\(recorder.notes)")
+            #expect(recorder.notes.contains("now with deletionPolicy Delete"), "\(recorder.notes)")
             let sent = stored.withLock { $0 }
             #expect(sent.spec.deletionPolicy == .delete && sent.spec.replicas == Samples.cluster().spec.replicas)
         }

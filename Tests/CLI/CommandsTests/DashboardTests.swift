@@ -168,7 +168,7 @@ struct DashboardTests {
         let line = Array(#"{"type":"DELETED","object":{}}"#.utf8)
         #expect(try RankedClusters.change(line) == line)
         let strange = try Codec.node(RankedClusters.list(Array(#"{"items":[{"kind":"EtcdCluster"}]}"#.utf8)))
-        #expect(strange["items"]?[0]?["troubles"]?[0]?["what"]?.string == "Cannot be judged")
+        #expect(strange["items"]?[0]?["troubles"]?[0]?["what"]?.string == "Unknown health")
     }
 
     @Test("A browser shows a cluster, and what is wrong with it", .enabled(if: Browser.path != nil, "no chromium is installed"))

@@ -51,7 +51,7 @@ struct DeleteTests {
             done.notes == """
                 etcdcluster/orders  0s  Deleting: 3 members to stop
                 etcdcluster/orders  0s  Deleting: 1 member to stop
-                etcdcluster/orders  0s  Deleting: no member runs any more
+                etcdcluster/orders  0s  Deleting: all members have stopped
 
                 """)
         // Another one has its name by then.
@@ -73,13 +73,13 @@ struct DeleteTests {
         let blocked = Self.cluster {
             $0.status.blocked = [
                 BlockedAction(
-                    action: "Delete", reason: "no quorum, so no last snapshot can be taken", since: Samples.now,
+                    action: "Delete", reason: "no quorum, so no final snapshot can be taken", since: Samples.now,
                     unblockedWhen: "quorum is back")
             ]
         }
         let late = try await Self.run(Self.cluster(), [blocked], "ec", "orders", "--timeout", "2s")
         #expect(late.status == .failed && late.out.isEmpty)
-        for words in ["still being deleted after 2s", "no last snapshot", "quorate wait ec/orders --for=delete"] {
+        for words in ["still being deleted after 2s", "no final snapshot", "quorate wait ec/orders --for=delete"] {
             #expect(late.notes.contains(words), "\(late.notes)")
         }
     }
@@ -137,10 +137,12 @@ struct ProgressOfChangesTests {
         let still = Self.changed { $0.status.observedGeneration = $0.metadata.generation }
         let paused = try await Self.run([busy, busy, still], "pause", "orders")
         #expect(paused.status == .done)
-        #expect(paused.out == "etcdcluster/orders paused; go on with:  quorate resume orders\n")
+        #expect(paused.out == "etcdcluster/orders paused; to continue:  quorate resume orders\n")
         #expect(paused.notes.contains("Pausing: add orders-4 as a learner, then promote it (WaitCaughtUp)"))
         let long = try await Self.run([busy], "pause", "orders")
-        #expect(long.status == .done && long.out.hasPrefix("etcdcluster/orders will be paused after the step"), "\(long.out)")
+        #expect(
+            long.status == .done && long.out.hasPrefix("etcdcluster/orders will be paused after the current step"),
+            "\(long.out)")
     }
 
     @Test("scale says that it has only begun, and waits with --timeout")
@@ -152,7 +154,7 @@ struct ProgressOfChangesTests {
         done.status.readyReplicas = 5
         let asked = try await Self.run([begun], "scale", "orders", "--replicas", "5")
         #expect(asked.status == .done && asked.out == "etcdcluster/orders scaled to 5 members\n")
-        #expect(asked.notes == "Not there yet: 3 of 5 members ready, 3 there. --timeout 10m waits for it.\n")
+        #expect(asked.notes == "Scaling is in progress: 3 of 5 members ready, 3 there. To wait for it, add --timeout 10m.\n")
         let waited = try await Self.run([begun, begun, done], "scale", "orders", "--replicas", "5", "--timeout", "1m")
         #expect(waited.status == .done && waited.out == asked.out && waited.notes.contains("Scaling: 3 of 5 members ready"))
         let late = try await Self.run([begun], "scale", "orders", "--replicas", "5", "--timeout", "2s")

@@ -38,7 +38,7 @@ struct HostViewTests {
             Cordoned       no
             Address        10.0.0.12:7302
             Version        0.1.0
-            Last seen      now; it has answered since 2026-11-22T22:57:56Z (5m ago)
+            Last seen      now; responding since 2026-11-22T22:57:56Z (5m ago)
             Free           41 GiB
             Labels         disk=fast, zone=1
             Created        2026-11-22T21:02:56Z (120m ago)
@@ -49,7 +49,7 @@ struct HostViewTests {
 
             Conditions
               TYPE          STATUS   SINCE   MESSAGE
-              Ready         True     5m      its agent answers
+              Ready         True     5m      its agent responds
               Schedulable   True     -       new members may be placed there
 
             Events
@@ -66,7 +66,7 @@ struct HostViewTests {
             })
         #expect(lost.contains("State          NotReady,Deleting"))
         #expect(lost.contains("Last seen      2026-11-22T22:57:56Z (5m ago)"))
-        #expect(lost.contains("  the machine itself last reported 1 member"))
+        #expect(lost.contains("  the host itself last reported 1 member"))
         #expect(lost.contains("  Ready         False    5m      no route to host"))
         #expect(lost.contains("  Schedulable   False    -       it is being deleted"))
         let drained = Self.lines(Self.host { ($0.spec.drain, $0.status.members) = (true, 0) })

@@ -140,7 +140,7 @@ struct KubectlAliasTests {
         arguments: [
             (["gett", "ec"], #"There is no command "gett"; did you mean get?"#),
             (["host", "tokn"], #"There is no command "tokn"; did you mean token?"#),
-            (["frobnicate"], #"There is no command "frobnicate"; quorate --help shows all."#),
+            (["frobnicate"], #"There is no command "frobnicate"; quorate --help lists the commands."#),
             (["get", "clustr"], #"There is no kind "clustr"; did you mean cluster?"#),
             (["get", "ec", "--wach"], "Unknown option '--wach'. Did you mean '--watch'?"),
             (["get", "ec", "-o", "jsn"], "The value 'jsn' is invalid for '-o <format>': did you mean json?"),
@@ -194,7 +194,7 @@ struct KubectlAliasTests {
         #expect(try await Self.run("wait", "orders", "--for=ready").status == .usage)
         var cluster = Samples.cluster()
         cluster.metadata.generation += 1
-        #expect(Wait.state(of: "Quorate", "True", in: cluster)?.contains("newest spec") == true)
+        #expect(Wait.state(of: "Quorate", "True", in: cluster)?.contains("latest spec") == true)
     }
 
     @Test(

@@ -136,7 +136,7 @@ struct KubernetesConnectionTests {
             let otherHost = try await self.ask(server, trusting(own))
             #expect(otherHost.contains("for other hosts"))
             let otherAuthority = try await self.ask(server, trusting(other) + ", tls-server-name: kubernetes.example")
-            #expect(otherAuthority.contains("the authority"))
+            #expect(otherAuthority.contains("the CA"))
         }
     }
 }

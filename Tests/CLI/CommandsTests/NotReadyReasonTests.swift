@@ -24,11 +24,11 @@ struct NotReadyReasonTests {
 
     @Test("It is not ready without leadership that nobody else can have, nor before it knows the clusters, nor without news")
     func standing() {
-        #expect(self.summaries(.waits) == ["the controller does not lead yet"])
+        #expect(self.summaries(.waits) == ["the controller is not the leader yet"])
         #expect(self.summaries(.reads) == ["the controller has not read all clusters yet"])
         #expect(self.summaries(isAlone: false, .reads) == ["the controller has not read all clusters yet"])
         #expect(
-            self.summaries(.lags(.seconds(40))) == ["the controller has not heard of changes to clusters for 40 seconds"])
+            self.summaries(.lags(.seconds(40))) == ["the controller's watch of clusters is 40 seconds"])
         #expect(self.summaries(holdsLease: false, .waits) == ["the operator does not hold the lease yet"])
     }
 
@@ -36,7 +36,7 @@ struct NotReadyReasonTests {
     func store() {
         let problem = StoreProblem(reason: "NoSpace", message: "hunter2 is full", since: Timestamp(seconds: 1))
         let all = NotReadyReason.all(holdsLease: nil, storeProblem: problem, isAlone: false, standing: .waits)
-        #expect(all.map(\.summary) == ["the controller's store takes no changes: NoSpace"])
-        #expect(all.map(\.detail) == ["the controller's store: hunter2 is full"])
+        #expect(all.map(\.summary) == ["the controller's state store accepts no writes: NoSpace"])
+        #expect(all.map(\.detail) == ["the controller's state store: hunter2 is full"])
     }
 }

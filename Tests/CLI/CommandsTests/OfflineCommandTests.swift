@@ -99,7 +99,7 @@ struct OfflineCommandTests {
         let verify = try #require(try Quorate.parseAsRoot(["verify", "nothing"]) as? VerifyCommand)
         let error = #expect(throws: CommandError.self) { try verify.run(self.output { _ in }, disk: disk) }
         #expect(error?.status == .failed)
-        #expect(error?.message.contains("there is nothing here; expected a snapshot file") == true)
+        #expect(error?.message.contains("this path does not exist; expected a snapshot file") == true)
     }
 
     @Test("What is damaged ends with 1 and a verdict")

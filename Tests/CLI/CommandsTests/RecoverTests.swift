@@ -133,7 +133,7 @@ struct RecoverTests {
         #expect(try await takeover.take([lost], into: store) == ["default/orders was taken over"])
         #expect(
             try await takeover.take([lost], into: store) == [
-                "default/orders was not taken over: this controller has it already"
+                "default/orders was not taken over: this controller already manages it"
             ])
         let object = try #require(try await ObjectStore(store).get(EtcdCluster.self, key: cluster.storeKey))
         #expect(object.metadata.uid == "u1" && object.status.clusterID == cluster.status.clusterID)
@@ -164,7 +164,7 @@ struct RecoverTests {
         #expect(try await takeover.take([lost], into: store) == ["default/orders was taken over"])
         let object = try #require(try await objects.get(EtcdCluster.self, key: other.storeKey))
         #expect(object.metadata.uid == "u1" && object.status.token == "orders-1")
-        #expect(try await takeover.known([lost], to: store).first?.obstacle == "this controller has it already")
+        #expect(try await takeover.known([lost], to: store).first?.obstacle == "this controller already manages it")
         try await store.close()
     }
 
@@ -221,7 +221,7 @@ struct RecoverTests {
         let error = #expect(throws: CommandError.self) {
             try Self.takeover(disk, stores: [.directory("/copies/spread.json")]).stored()
         }
-        #expect(error?.message.contains("/copies/spread.json is not a whole cluster.json") == true)
+        #expect(error?.message.contains("/copies/spread.json is not a complete cluster.json") == true)
     }
 
     @Test("Without the key file members keep their certificates, until another authority takes over that they trust too")

@@ -112,7 +112,7 @@ struct ReleaseCommandTests {
     @Test("From a controller that does not know the order it is taken back")
     func earlierController() async throws {
         let run = try await Self.run(["--approve", "--elsewhere-done"], isOld: true)
-        #expect(run.status == .failed && run.notes.contains("earlier release"), "\(run.notes)")
+        #expect(run.status == .failed && run.notes.contains("older than this command"), "\(run.notes)")
         #expect(run.patches.last == #"{"metadata":{"annotations":{"requests.quorate.dev/release":null}}}"#)
     }
 

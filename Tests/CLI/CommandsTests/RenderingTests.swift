@@ -108,10 +108,10 @@ struct RenderingTests {
             Needs attention
               Backups fail
                 what     orders-2: disk full
-                do       Mend the backup store. Then take a snapshot: quorate snapshot orders
+                do       Fix the backup store, then take a snapshot: quorate snapshot orders
               Spec file refused
                 what     orders.yaml:7: spec.replicas must be 1 to 9
-                do       Correct the file and save it: it is read again at once.
+                do       Correct the file and save it. It is read again at once.
             """)
         #expect(LiveTable.lines([Self.troubled()], now: Samples.now).contains("orders: Backups fail: orders-2: disk full"))
     }
@@ -127,7 +127,7 @@ struct RenderingTests {
             orders   3/5     True      orders-1   42000      20 KiB    5m              Scaling   120m
 
             orders: add orders-4 as a learner, then promote it (WaitCaughtUp, 12s)
-            orders: Defragment orders-2 waits: a change of membership is in flight; until orders-4 is promoted
+            orders: Defragment orders-2 is blocked: a change of membership is in flight; until orders-4 is promoted
 
             MEMBER     ROLE       STATE   ENGINE       DB SIZE   IN USE   RAFT INDEX   ENDPOINT
             orders-1   Leader     Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40001
@@ -182,7 +182,7 @@ struct RenderingTests {
             """
             Connected to old members
               etcd-1: 10.0.0.8, 10.0.0.9
-              to old ones alone: 10.0.0.9
+              only to old members: 10.0.0.9
                 do       give them the new endpoints as well:  quorate endpoints orders
             """)
         cluster.status.adoption?.completedAt = Samples.now
@@ -208,7 +208,7 @@ struct RenderingTests {
               1      AddLearner orders-4   None           1 -> 1      3 of 5 members
               2      MoveLeader orders-2   LeaderChange   1 -> 2      orders-1 goes
 
-              TOLERANCE is how many members may fail with quorum kept, before and after the step.
+              TOLERANCE is how many members can fail without losing quorum, before and after the step.
             """)
     }
 
@@ -234,19 +234,19 @@ struct RenderingTests {
             """
             Restoring orders would:
 
-              1. build the data from these sources; this was tried on a copy
+              1. build the data from these sources; this was tested on a copy
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
                  Taken     2026-11-22T22:57:56Z (5m ago) from orders-2
                  Revision  41900
                  Size      20 KiB (20512 bytes)
                  SHA-256   abababababababababababababababababababababababababababababababab
-              2. stop what still runs of the old members
+              2. stop any old members that are still running
               3. move the old data aside; nothing is deleted
-              4. start one member from that data, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
+              4. start one member from that data, as a new cluster, with a new cluster ID instead of cdf818194e3a8c32
               5. grow to 3 members
 
-            Restored. What may be lost: revisions 41901 to 42000, and any later writes.
-            The cluster has quorum now: what is written to it until the restore begins will be lost too.
+            Restored. Possible data loss: revisions 41901 to 42000, and any later writes.
+            The cluster has quorum now. Anything written before the restore starts will also be lost.
             """)
     }
 
@@ -254,21 +254,22 @@ struct RenderingTests {
     func proposalOfAMoment() {
         var restore = Samples.restore()
         restore.status.report?.target = .beforeDelete("/orders/2")
-        restore.status.report?.resolved = "revision 41950, entry 9: /orders/2 was deleted last by revision 41951"
+        restore.status.report?.resolved = "revision 41950, entry 9: /orders/2 was last deleted by revision 41951"
         restore.status.report?.timing = [
-            "by 2026-11-22T23:02:56Z, when the archive saw it", "nothing followed it until 2026-11-22T23:03:10Z",
+            "by 2026-11-22T23:02:56Z, when the WAL archive recorded it",
+            "nothing was written after it until 2026-11-22T23:03:10Z",
         ]
         let lines = RestoreView.proposal(for: Samples.cluster(), by: restore, now: Samples.now)
         expectLines(
             Array(lines[2..<8]) + [lines.last ?? ""],
             """
-              1. build the data from these sources; this was tried on a copy
+              1. build the data from these sources; this was tested on a copy
                  Target    before the last deletion of /orders/2
-                 That is   revision 41950, entry 9: /orders/2 was deleted last by revision 41951
-                 When      by 2026-11-22T23:02:56Z, when the archive saw it
-                           nothing followed it until 2026-11-22T23:03:10Z
+                 That is   revision 41950, entry 9: /orders/2 was last deleted by revision 41951
+                 When      by 2026-11-22T23:02:56Z, when the WAL archive recorded it
+                           nothing was written after it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
-            The cluster has quorum now: what is written to it until the restore begins will be lost too.
+            The cluster has quorum now. Anything written before the restore starts will also be lost.
             """)
     }
 
@@ -283,12 +284,12 @@ struct RenderingTests {
         expectLines(
             Array(lines[2..<8]),
             """
-              1. build the data from what is left of the members and their WAL; this was tried on a copy
+              1. build the data from the surviving members' data and WAL; this was tested on a copy
                  Up to     revision 42000, written at or before 2026-11-22T23:02:56Z
                  From      /srv/data/orders/orders-2/data/member/snap/db: the database
-              2. stop what still runs of the old members
+              2. stop any old members that are still running
               3. move the old data aside; nothing is deleted
-              4. start one member from that data, as a new cluster; the cluster id cdf818194e3a8c32 ends, a new one begins
+              4. start one member from that data, as a new cluster, with a new cluster ID instead of cdf818194e3a8c32
             """)
     }
 
@@ -344,11 +345,11 @@ private let described = """
     Cluster ID     cdf818194e3a8c32
     Leader         orders-1
     Revision       42000
-    Generation     3, of which the status below still shows 2
+    Generation     3 (the status below is still for 2
     Created        2026-11-22T21:02:56Z (120m ago)
     Deletion       Retain
 
-    In flight
+    In progress
       ScaleUp: add orders-4 as a learner, then promote it
       step WaitCaughtUp, since 2026-11-22T23:02:44Z (12s ago)
       member orders-4
@@ -361,10 +362,14 @@ private let described = """
         until    orders-4 is promoted
 
     Members
-      MEMBER     ROLE       STATE   ENGINE       DB SIZE   IN USE   RAFT INDEX   ENDPOINT                 ID                 PID
-      orders-1   Leader     Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40001   8e9e05c521646941   101
-      orders-2   Follower   Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40002   8e9e05c521646942   102
-      orders-3   Follower   Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40003   8e9e05c521646943   103
+      MEMBER     ROLE       STATE   ENGINE       DB SIZE   IN USE   RAFT INDEX   ENDPOINT                 ID                 \
+    PID
+      orders-1   Leader     Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40001   8e9e05c521646941   \
+    101
+      orders-2   Follower   Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40002   8e9e05c521646942   \
+    102
+      orders-3   Follower   Ready   Etcd 3.5.1   20 KiB    16 KiB   50123        http://127.0.0.1:40003   8e9e05c521646943   \
+    103
       orders-1: data in /srv/data/orders/orders-1
       orders-2: data in /srv/data/orders/orders-2
       orders-3: data in /srv/data/orders/orders-3

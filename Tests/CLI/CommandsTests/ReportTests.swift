@@ -208,7 +208,7 @@ struct ReportTests {
             #expect(await again.run(["report", "orders", "-o", path], at: address) == .usage)
             #expect(controller.requests.allSatisfy { $0.method == .GET })
         }
-        #expect(again.notes.contains("it exists already"))
+        #expect(again.notes.contains("it already exists"))
         // The controller has the figures of the one with TLS.
         #expect(!recorder.notes.contains("metrics/orders-1.txt") && recorder.notes.contains("metrics/orders-2.txt"))
         let names = try await Command.run("/usr/bin/tar", ["-tzf", path]).text.split(separator: "\n").map(String.init)

@@ -13,7 +13,7 @@ struct RestartCommandTests {
 
     private static func step(_ action: String, _ tolerance: Int = 1) -> PlanStep {
         PlanStep(
-            action: action, why: "A person ordered it.", risk: .memberRestart, toleranceBefore: tolerance,
+            action: action, why: "A restart was requested.", risk: .memberRestart, toleranceBefore: tolerance,
             toleranceAfter: tolerance)
     }
 
@@ -97,7 +97,7 @@ struct RestartCommandTests {
         var lost = Samples.cluster()
         lost.status.conditions[0].status = .false
         let sick = BlockedAction(
-            action: "Restart as ordered", reason: "orders-3 not healthy", since: Samples.now,
+            action: "Restart as requested", reason: "orders-3 not healthy", since: Samples.now,
             unblockedWhen: "every member is healthy")
         let blocked = Plan(steps: [], blocked: [sick], summary: "")
         for (plan, cluster, words) in [
@@ -126,11 +126,11 @@ struct RestartCommandTests {
             orders: orders-1 will be restarted.
 
               STEP   ACTION                        MAY FAIL   WHY
-              1      MoveLeader to orders-2        1          A person ordered it.
-              2      Restart orders-1 as ordered   0          A person ordered it.
+              1      MoveLeader to orders-2        1          A restart was requested.
+              2      Restart orders-1 as ordered   0          A restart was requested.
 
-              MAY FAIL is how many other members may fail during the step with quorum kept.
-              The cluster serves all the time: one member is away at a time, and the next follows once all are healthy.
+              MAY FAIL is how many other members can fail during the step without losing quorum.
+              The cluster stays available: members restart one at a time, each after all are healthy.
             """)
         cluster.status.members = [Samples.member(1, role: "Leader")]
         let alone = RestartView.lines([Self.step("Restart orders-1 as ordered", 0)], of: cluster)

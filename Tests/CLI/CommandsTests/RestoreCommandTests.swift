@@ -197,7 +197,7 @@ struct RestoreCommandTests {
             #expect(both.notes.contains("quorate restore orders --approve \(plan)"), "\(both.notes)")
             let done = Recorder()
             #expect(await done.run(["restore", "orders", "--to-time", "120s", "--approve"], at: address) == .done)
-            #expect(done.notes.contains("This approves the plan \(plan), as it was shown: "), "\(done.notes)")
+            #expect(done.notes.contains("This approves the plan \(plan), with the target that was shown: "), "\(done.notes)")
             #expect(objects.all.map(\.spec.source.target) == [.time(shown)] && objects.all.map(\.spec.approved) == [true])
         }
     }
@@ -225,7 +225,7 @@ struct RestoreCommandTests {
         try await FakeController.run {
             objects.answer($0)
         } _: { controller, address in
-            for words in ["A new order", "did this 0s ago"] {
+            for words in ["Created", "did this 0s ago"] {
                 let recorder = Recorder()
                 #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .done)
                 #expect(recorder.notes.contains(words) && recorder.out.contains("Moved aside"), "\(recorder.notes)")
@@ -239,7 +239,7 @@ struct RestoreCommandTests {
         let objects = Objects { restore in
             guard restore.spec.approved else { return Self.show(&restore) }
             (restore.status.phase, restore.status.reason) = (.failed, "Outdated")
-            restore.status.message = "Not carried out: the snapshot is gone."
+            restore.status.message = "Nothing was restored: the snapshot is gone."
         }
         try await FakeController.run {
             objects.answer($0)
@@ -264,7 +264,7 @@ struct RestoreCommandTests {
         } _: { controller, address in
             let recorder = Recorder(waits: 2)
             #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .failed)
-            #expect(recorder.notes.contains(hasBegun ? "has begun, and goes on" : "was withdrawn before it had begun"))
+            #expect(recorder.notes.contains(hasBegun ? "has started, and continues" : "was withdrawn before it started"))
             #expect(objects.all.map(\.status.phase) == [hasBegun ? .stopping : .failed])
             #expect(objects.all.map(\.status.reason) == [hasBegun ? "" : "Withdrawn"])
         }

@@ -61,7 +61,7 @@ import Testing
         #expect(elsewhere.received.isEmpty, "It is not followed")
 
         let long = try BareServer(Array(Self.answer.utf8))
-        #expect(throws: S3TransportError("it sends more than was asked for")) { try self.send(long, most: 4).get() }
+        #expect(throws: S3TransportError("it sent more than was requested")) { try self.send(long, most: 4).get() }
         let silent = try BareServer(nil)
         #expect(throws: S3TransportError("not within 0.2 seconds")) {
             try self.send(silent, limit: .milliseconds(200)).get()

@@ -33,7 +33,7 @@ struct SecuredTests {
             #expect(try await Self.get(address, self.own.client("ann")).status == .done)
             #expect(try await Self.get("https://\(address)", self.own.client("ann")).status == .done)
             let unknown = try await Self.get(address, self.other.client("eve", trusting: self.own))
-            #expect(unknown.status == .failed && unknown.notes.contains("certificate that was shown"), "\(unknown.notes)")
+            #expect(unknown.status == .failed && unknown.notes.contains("certificate"), "\(unknown.notes)")
             let nobody = try await Self.get(address, TLSFiles(certificate: nil, key: nil, authorities: self.own.authorities))
             #expect(nobody.status == .failed && nobody.notes.contains("--cert"), "\(nobody.notes)")
             let doubting = try await Self.get(address, self.other.client("ann"))
@@ -59,7 +59,7 @@ struct SecuredTests {
             let response = try await Self.get(
                 "https" + address.description.dropFirst("http".count),
                 TLSFiles(certificate: nil, key: nil, authorities: self.own.authorities))
-            #expect(response.status == .failed && response.notes.contains("does not speak TLS"), "\(response.notes)")
+            #expect(response.status == .failed && response.notes.contains("does not use TLS"), "\(response.notes)")
         }
     }
 
@@ -97,9 +97,9 @@ struct SecuredTests {
             }
         }
         #expect(try await refusal(self.own.client("ann")) == "")
-        #expect(try await refusal(self.other.client("ann")).contains("not among the trusted authorities"))
+        #expect(try await refusal(self.other.client("ann")).contains("not among the trusted CAs"))
         let unknown = try await refusal(self.other.client("eve", trusting: self.own))
-        #expect(unknown.contains("certificate that was shown"), "\(unknown)")
+        #expect(unknown.contains("certificate"), "\(unknown)")
         await connector.close()
     }
 

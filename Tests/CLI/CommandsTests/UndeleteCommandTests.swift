@@ -29,7 +29,7 @@ struct UndeleteCommandTests {
     @Test("It lists every key, and ends with 3 and the command that writes just these")
     func list() async throws {
         let news: [UndeleteEvent] = [
-            .note("waiting for the archive"), Self.key("/o/1", .comesBack), Self.key("/o/2", .comesBack, deletedAt: 110),
+            .note("waiting for the WAL archive"), Self.key("/o/1", .comesBack), Self.key("/o/2", .comesBack, deletedAt: 110),
             Self.key("/o/3", .writtenAgain), Self.key("/o/4", .leaseEnded), Self.findings("abc"),
         ]
         try await FakeController.run { _ in
@@ -38,12 +38,12 @@ struct UndeleteCommandTests {
             let shown = Recorder()
             #expect(await shown.run(Self.question, at: address) == .unsafe)
             for words in [
-                "/o/1          2 KiB   revision 9   revision 104", "2 keys to bring back, 4 KiB in all", "--deleted-until 104",
+                "/o/1          2 KiB   revision 9   revision 104", "2 keys to restore, 4 KiB in all", "--deleted-until 104",
                 "written again after they were deleted:\n  /o/3", "--ended-leases", "3 changed keys", "--to-revision 98",
             ] {
                 #expect(shown.out.contains(words), "\(words): \(shown.out)")
             }
-            #expect(shown.notes.contains("waiting for the archive"))
+            #expect(shown.notes.contains("waiting for the WAL archive"))
             #expect(
                 shown.notes.hasSuffix(
                     #"quorate restore orders --prefix /o/ --before-delete '/o/it'\''s' --approve --list abc"# + "\n"))
@@ -64,7 +64,9 @@ struct UndeleteCommandTests {
         } _: { controller, address in
             let done = Recorder()
             #expect(await done.run(Self.question + ["--approve", "--list", "abc"], at: address) == .done)
-            #expect(done.out.contains("came back: 5 keys\nleft, since somebody wrote them meanwhile:\n  /o/7\n"), "\(done.out)")
+            #expect(
+                done.out.contains("came back: 5 keys\nskipped, because they were written in the meantime:\n  /o/7\n"),
+                "\(done.out)")
             let order = try UndeleteRequest(json: try #require(controller.requests.first).body)
             #expect(order.isApproved && order.list == "abc")
         }
@@ -82,9 +84,9 @@ struct UndeleteCommandTests {
     @Test(
         "How it ends",
         arguments: [
-            ([], .failed, "broke off; nothing was written"),
+            ([], .failed, "was lost; nothing was written"),
             ([UndeleteCommandTests.findings("")], .done, ""),
-            ([UndeleteCommandTests.findings("abc")], .failed, "broke off; the same command"),
+            ([UndeleteCommandTests.findings("abc")], .failed, "was lost; run the same command"),
             ([.failure("no member answers")], .failed, "no member answers"),
             (
                 [UndeleteCommandTests.findings("def"), .failure("the list has changed", isRefusal: true)], .unsafe,

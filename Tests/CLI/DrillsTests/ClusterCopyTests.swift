@@ -55,7 +55,7 @@ import YAML
         let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
         let (copy, notes) = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
         #expect(copy.spec.runtime.kind == .processes && copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
-        #expect(notes.contains { $0.contains("processes of one machine") } == (kind != .processes))
+        #expect(notes.contains { $0.contains("processes on one host") } == (kind != .processes))
     }
 
     @Test func goingBackToAMomentNeedsAnArchive() {

@@ -64,7 +64,7 @@ import Testing
         let report = history.judged(from: 500)
         #expect(!report.isPassed)
         #expect(report.lostWrites.isEmpty)
-        #expect(report.violations == ["A read of drill/s/0 at 1.01s found revision 92 where revision 102 was."])
+        #expect(report.violations == ["A read of drill/s/0 at 1.01s found revision 92 instead of revision 102."])
     }
 
     @Test func anEventThatDidNotComeIsTold() {
@@ -81,7 +81,7 @@ import Testing
         history.history.operations[150].outcome = .returned(LoadModel.Output(found: nil, revision: 5), at: 752_000_000)
         let report = history.judged(from: 500)
         #expect(report.steps[0].revisionsBack == 1)
-        #expect(report.violations.contains { $0.hasPrefix("An answer at 0.75s had revision 5 after ") })
+        #expect(report.violations.contains { $0.hasPrefix("A response at 0.75s had revision 5 after ") })
     }
 
     @Test func anOutageThatIsNotOverCountsToTheEnd() {

@@ -14,7 +14,7 @@ enum SampleReports {
     /// Passed: three members become five.
     static var scaleUp: DrillReport {
         var sample = SampleReport("orders", replicas: 3, seconds: 24)
-        sample.step(.scaleUp, "The spec goes from 3 to 5 members.", at: 6, recovery: 9.42, outage: 0.11)
+        sample.step(.scaleUp, "The cluster is scaled from 3 to 5 members.", at: 6, recovery: 9.42, outage: 0.11)
         sample.member(1, [(0, .leader)])
         sample.member(2, [(0, .follower)])
         sample.member(3, [(0, .follower)])
@@ -40,9 +40,9 @@ enum SampleReports {
         sample.member(1, [(0, .leader), (8, .down), (10.2, .follower), (14, .down), (16.1, .leaderless), (17.5, .follower)])
         sample.member(2, [(0, .follower), (8, .leaderless), (9.1, .leader), (14, .down), (16.4, .leaderless), (17.4, .leader)])
         sample.member(3, [(0, .follower), (8, .leaderless), (9.1, .follower), (14, .down), (19.9, .follower)])
-        sample.decide(8.3, "MemberDown", "sessions-1 does not answer: connection refused.", isWarning: true)
+        sample.decide(8.3, "MemberDown", "sessions-1 does not respond: connection refused.", isWarning: true)
         sample.decide(8.4, "StartMember", "sessions-1 has no process, and its data is there.")
-        sample.decide(14.2, "QuorumLost", "0 of 3 members answer.", isWarning: true)
+        sample.decide(14.2, "QuorumLost", "0 of 3 members respond.", isWarning: true)
         sample.decide(14.3, "StartMember", "sessions-1 has no process, and its data is there.")
         sample.decide(14.9, "StartMember", "sessions-2 has no process, and its data is there.")
         sample.decide(17.9, "StartMember", "sessions-3 has no process, and its data is there.")
@@ -64,7 +64,7 @@ enum SampleReports {
         sample.member(1, [(0, .leader), (10.5, .leaderless), (19, .down), (41, .leader)])
         for number in 2...4 { sample.member(number, [(0, .follower), (10, .down), (45 + Double(number), .follower)]) }
         sample.member(5, [(0, .follower), (10, .leaderless), (19, .down), (52.6, .follower)])
-        sample.decide(10.6, "QuorumLost", "2 of 5 members answer, and 3 are needed for a quorum.", isWarning: true)
+        sample.decide(10.6, "QuorumLost", "2 of 5 members respond, and 3 are needed for a quorum.", isWarning: true)
         sample.decide(
             16.9, "RestoreAwaitsApproval",
             "A restore would lose nothing that is known: orders-1 has every entry up to revision 18 204. It waits for "
@@ -79,13 +79,13 @@ enum SampleReports {
     /// Ten minutes, six steps.
     static var long: DrillReport {
         var sample = SampleReport("inventory-eu-central-production", replicas: 9, seconds: 600)
-        sample.step(.scaleDown, "The spec goes from 9 to 7 members.", at: 20, recovery: 21, outage: 0.4)
+        sample.step(.scaleDown, "The cluster is scaled from 9 to 7 members.", at: 20, recovery: 21, outage: 0.4)
         sample.step(.leaderLoss, "The leader is killed.", at: 110, recovery: 4.2, outage: 1.3)
         sample.step(
             .diskLoss, "The leader is killed and its disk is lost: inventory-eu-central-production-2.", at: 190, recovery: 48,
             outage: 1.5, limit: 30)
         sample.step(
-            .slowDisk, "The leader stands still for 200 ms, again and again for 10 s.", at: 300, recovery: 11, outage: 0.2)
+            .slowDisk, "The leader is paused for 200 ms, repeatedly for 10 s.", at: 300, recovery: 11, outage: 0.2)
         sample.step(.upgrade, "The engine goes from Native to Etcd 3.5.21.", at: 400, recovery: 74, outage: 1.1, limit: 120)
         sample.step(
             .defragment, "Databases of 800 MiB, half of them free, are defragmented.", at: 520, recovery: 37, outage: 1.9)

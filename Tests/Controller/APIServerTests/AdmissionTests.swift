@@ -98,7 +98,7 @@ import Testing
         #expect(error?.description.contains("spec.runtime.kubernetes: cannot be changed") == true)
         request.spec.runtime.kubernetes?.storage.size = 9 << 30
         let smaller = #expect(throws: AdmissionError.self) { try Admission.replace(stored, with: request) }
-        #expect(smaller?.description.contains("claims only grow, and this cluster's have 10Gi") == true)
+        #expect(smaller?.description.contains("PVCs can only grow, and this cluster's have 10Gi") == true)
         request.spec.runtime.kubernetes?.storage.size = 11 << 30
         request.spec.runtime.kubernetes?.image = "quorate:2"
         #expect(try Admission.replace(stored, with: request).spec.runtime == request.spec.runtime)
@@ -143,7 +143,7 @@ import Testing
         var wanted = self.desired()
         (wanted.spec.engine.type, wanted.spec.engine.version) = (.etcd, "3.7")
         let error = #expect(throws: AdmissionError.self) { try Admission.replace(stored, with: wanted) }
-        #expect(error?.description.contains("spec.engine.version: etcd moves one minor release at a time") == true)
+        #expect(error?.description.contains("spec.engine.version: etcd upgrades one minor version at a time") == true)
         wanted.spec.engine.version = "3.6"
         #expect(throws: Never.self) { try Admission.replace(stored, with: wanted) }
     }

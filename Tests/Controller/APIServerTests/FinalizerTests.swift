@@ -28,7 +28,7 @@ import YAML
             try await Self.makeSnapshot(api)
             let deleted = try await api.send("DELETE", Self.snapshot)
             #expect(deleted.code == 200 && deleted.json["metadata"]?["deletionTimestamp"]?.string != nil)
-            #expect(try await api.send("DELETE", Self.snapshot).json["kind"] == "EtcdSnapshot", "it is still there")
+            #expect(try await api.send("DELETE", Self.snapshot).json["kind"] == "EtcdSnapshot", "it still exists")
 
             let added = try await api.send(
                 "PATCH", Self.snapshot, #"{"metadata":{"finalizers":["a.b/c","a.b/d","a.b/e"]}}"#, type: QuietAPI.merge)

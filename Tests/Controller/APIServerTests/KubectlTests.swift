@@ -50,8 +50,8 @@ import Testing
             #expect(try await run("scale", "ec", "orders", "--replicas=5").contains("orders scaled"))
             #expect(try await run("scale", "ec", "orders", "--current-replicas=5", "--replicas=1").contains("orders scaled"))
             #expect(try await server.cluster("orders").spec.replicas == 1)
-            #expect(try await run("explain", "ec.spec.replicas").contains("How many members the cluster is to have"))
-            #expect(try await run("explain", "er.spec", "--output=plaintext-openapiv2").contains("before a person has said so"))
+            #expect(try await run("explain", "ec.spec.replicas").contains("The number of members"))
+            #expect(try await run("explain", "er.spec", "--output=plaintext-openapiv2").contains("until this is true"))
             #expect(try await run("delete", "ec", "orders", "--dry-run=server").contains("deleted"))
             #expect(try await server.cluster("orders").metadata.deletionTimestamp == nil)
             // What it finds as wished it calls unchanged without asking; so it is told that this will not stay.

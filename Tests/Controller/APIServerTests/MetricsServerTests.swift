@@ -88,8 +88,9 @@ struct MetricsServerTests {
             #expect(port > 0)
             let error = await #expect(throws: ListenError.self) { try await desk.server(port: port).run() }
             #expect(
-                error?.message == "--metrics-listen 127.0.0.1:\(port): another controller, or another program, listens here; "
-                    + "name another address")
+                error?.message
+                    == "--metrics-listen 127.0.0.1:\(port): another controller, or another program, listens here; choose "
+                    + "another address")
         }
     }
 }

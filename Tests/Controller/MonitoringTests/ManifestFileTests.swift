@@ -102,12 +102,8 @@ private enum Dashboard {
     }
 }
 
-private enum Repository {
-    static func path(_ name: String, file: String = #filePath) -> String {
-        file.split(separator: "/").dropLast(4).reduce(into: "") { $0 += "/\($1)" } + "/" + name
-    }
-
-    static func write(_ text: String, to path: String) throws {
+extension Repository {
+    fileprivate static func write(_ text: String, to path: String) throws {
         let file = try RealDisk().open(path, .create)
         defer { try? file.close() }
         try file.truncate(to: 0)

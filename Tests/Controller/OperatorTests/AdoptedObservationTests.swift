@@ -49,7 +49,7 @@ struct AdoptedObservationTests {
         old.state.withLock { $0.urls[3] = "http://localhost:2379" }
         let seen = try #require(await Self.executor(old).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
         #expect(seen.members.map { $0.status != nil } == [true, true, false])
-        #expect(seen.members[2].failure == "it answers at no known client URL")
+        #expect(seen.members[2].failure == "it responds at no known client URL")
         #expect(seen.members.map(\.isAsked) == [true, true, false])
         #expect(!old.state.withLock { $0.shown.keys.contains("http://localhost:2379") })
     }
@@ -86,7 +86,7 @@ struct AdoptedObservationTests {
     func noLeader() async throws {
         let seen = try #require(
             await Self.executor(OldCluster(leader: 0)).observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
-        #expect(seen.membership == nil && seen.members.count == 3 && seen.failure == "no leader gave its member list")
+        #expect(seen.membership == nil && seen.members.count == 3 && seen.failure == "no leader returned its member list")
     }
 
     @Test("Another cluster than the one that was approved is not taken for it; nor are two for one")
@@ -98,7 +98,7 @@ struct AdoptedObservationTests {
         (cluster.status.clusterID, cluster.status.adoption) = ("c2", AdoptionStatus(source: AdoptSpec()))
         let other = try #require(await Self.executor(old).observe(cluster).adopted)
         #expect(other.membership == nil && other.members.isEmpty)
-        #expect(other.failure == "http://10.0.0.1:2379 answers for the cluster c1, not for c2")
+        #expect(other.failure == "http://10.0.0.1:2379 belongs to the cluster c1, not to c2")
         old.state.withLock { $0.strangers = ["http://10.0.0.2:2379"] }
         let both = try #require(
             await Self.executor(old).observe(Self.cluster(["http://10.0.0.1:2379", "http://10.0.0.2:2379"])).adopted)

@@ -244,7 +244,7 @@ struct AdoptionTests {
             #expect(decision.action == nil)
             (play.cluster.status, play.memory, play.now) = (decision.status, decision.memory, play.now + .seconds(1))
         }
-        #expect(Self.condition(play)?.message.contains("spec.bootstrap.adopt.endpoints names one") == true)
+        #expect(Self.condition(play)?.message.contains("spec.bootstrap.adopt.endpoints has a URL") == true)
         #expect(play.run { Self.isAdopted($0) }, "\(play.status)")
     }
 
@@ -439,7 +439,7 @@ struct AdoptionTests {
         var play = Self.play(3)
         #expect(play.run { $0.status.adoption != nil })
         play.cluster.status.adoption?.clientsLeft = ["10.0.0.8", "10.0.0.9"]
-        let message = "10.0.0.8, 10.0.0.9 are connected to old members alone"
+        let message = "10.0.0.8, 10.0.0.9 are connected only to old members"
         let removals = Planner.plan(play.input).steps.filter { $0.action.hasPrefix("RemoveMember") }
         #expect(removals.map { $0.why.contains(message) } == [false, false, true], "\(removals)")
         play.step()

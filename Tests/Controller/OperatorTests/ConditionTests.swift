@@ -33,7 +33,7 @@ struct ConditionTests {
         #expect(progressing.status == .true && progressing.reason == "AwaitingMembers")
         let lack = "0 of 5 members are ready. orders-1, orders-2: without a leader. orders-3, orders-4, orders-5: not running."
         #expect(Self.condition("AllMembersReady", status)?.message == lack)
-        #expect(progressing.message == "\(lack) Start orders-3 waits: it ended by itself.")
+        #expect(progressing.message == "\(lack) Start orders-3 waits: it exited.")
         #expect(Self.condition("AllMembersUpdated", status)?.status == .unknown, "nobody lists the members")
         play.step()
         #expect(play.run { $0.isSettled })
@@ -47,7 +47,7 @@ struct ConditionTests {
     @Test("What failed and is not wanted any more is no trouble")
     func changeOfMind() throws {
         var play = Self.settled(3)
-        let error = ActionError(action: "AddLearner", reason: "EngineMissing", message: "no etcd 3.5 on this machine")
+        let error = ActionError(action: "AddLearner", reason: "EngineMissing", message: "no etcd 3.5 on this host")
         play.memory.record(error, of: .moveLeader(to: "orders-9", id: 9, leader: ""), at: play.now)
         play.step()
         #expect(Self.condition("Degraded", play.status)?.reason == "EngineMissing")
@@ -63,7 +63,7 @@ struct ConditionTests {
         play.model.converge()
         play.step()
         var progressing = try #require(Self.condition("Progressing", play.status))
-        #expect(progressing.status == .true && progressing.message.contains("orders-3: running, without an answer"))
+        #expect(progressing.status == .true && progressing.message.contains("orders-3: running, but unresponsive"))
         play.cluster.spec.paused = true
         play.step()
         progressing = try #require(Self.condition("Progressing", play.status))
@@ -145,7 +145,7 @@ struct ConditionTests {
         play.model.snapshots = []
         play.step()
         let gone = Self.condition("BackupReady", play.status)
-        #expect(gone?.reason == "NoSnapshot" && gone?.message.hasPrefix("There is none any more") == true)
+        #expect(gone?.reason == "NoSnapshot" && gone?.message.hasPrefix("No snapshot is left") == true)
     }
 
     @Test("A member whose data directory is deleted while it runs is told of, and replaced where others have the data")

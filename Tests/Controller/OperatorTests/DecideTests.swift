@@ -82,8 +82,8 @@ struct DecideTests {
         look()
         #expect(synced()?.status == .false && synced()?.reason == "Differs")
         let message =
-            "spec.replicas is 5, and 3 in /specs/o.yaml:5; "
-            + "spec.paused is true, and false in /specs/o.yaml:3, which leaves it out"
+            "spec.replicas is 5, and 3 in /specs/o.yaml:5; spec.paused is true, and false in /specs/o.yaml:3, "
+            + "which omits it"
         #expect(synced()?.message.hasPrefix(message) == true, "\(synced()?.message ?? "")")
         #expect(synced()?.message.contains("quorate apply -f /specs/o.yaml") == true)
         note.problem = .init(reason: "SpecRejected", message: "line 5 is wrong")

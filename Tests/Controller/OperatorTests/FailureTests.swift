@@ -119,7 +119,7 @@ struct FailureTests {
             play.now = play.now + max(decision.requeueAfter, .milliseconds(1))
         }
         #expect((3...9).contains(tries))
-        #expect(play.status.blocked.contains { $0.reason == "it succeeded and changed nothing" })
+        #expect(play.status.blocked.contains { $0.reason == "it succeeded, but had no effect" })
         #expect(
             play.run { play in
                 play.isSettled && play.model.nodes.allSatisfy { $0.tuning?.heartbeatInterval == .milliseconds(200) }

@@ -156,7 +156,7 @@ struct HostTests {
         #expect(play.run { $0.isSettled })
         play.model.cut("a")
         for _ in 0..<40 { play.step() }
-        #expect(play.voters.count == 3 && play.status.blocked.contains { $0.reason.contains("no other machine") })
+        #expect(play.voters.count == 3 && play.status.blocked.contains { $0.reason.contains("no other host") })
         play.model.cut("a", isCut: false)
         #expect(play.run { $0.isSettled })
         #expect(play.model.movedAside.isEmpty)

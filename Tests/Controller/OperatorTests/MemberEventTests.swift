@@ -38,11 +38,11 @@ struct MemberEventTests {
         #expect(second.events.count == 1 && event.reason == "MemberEnded" && event.type == .warning)
         #expect(
             event.message
-                == "The process of orders-2 ended: killed by signal 9 (SIGKILL); disk full. It had run for 2h.")
+                == "The process of orders-2 exited: killed by signal 9 (SIGKILL); disk full. It had run for 2h.")
         (play.cluster.status, play.memory) = (second.status, second.memory)
         #expect(Self.decideAfterEnd(play, killed, nil).events.isEmpty)
         #expect(play.run { $0.isSettled })
-        #expect(play.events.map(\.message) == ["orders-2 runs again."])
+        #expect(play.events.map(\.message) == ["orders-2 is running again."])
     }
 
     @Test("Of what the controller stops itself, and of members that left, nothing of the kind is told")

@@ -77,7 +77,7 @@ struct MigrationTests {
             hash: { voter, revision in
                 revision > voter.revision ? nil : HashKVResponse(header: ResponseHeader(memberID: voter.id), hash: 5)
             }, hasKeys: { _, _ in true })
-        #expect(await MigrationWatch.compare(voters, questions) == .failed("old gave no hash of revision 8"))
+        #expect(await MigrationWatch.compare(voters, questions) == .failed("old returned no hash for revision 8"))
     }
 
     @Test("A plan shows that the new engine cannot take over the data")

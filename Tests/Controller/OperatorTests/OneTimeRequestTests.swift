@@ -159,7 +159,7 @@ struct OneTimeRequestTests {
         #expect(Self.endings(&play, turns: 1).isEmpty)
         play.now = play.now + .seconds(11)
         let ending = Self.endings(&play, turns: 1)["plan"]
-        #expect(ending?.reason == "Expired" && ending?.message.contains("Nobody had approved it") == true)
+        #expect(ending?.reason == "Expired" && ending?.message.contains("It had not been approved") == true)
         #expect(play.actions.isEmpty)
     }
 
@@ -254,12 +254,12 @@ struct OneTimeRequestTests {
         #expect(ending { $0.model.snapshots = [] }?.message.contains("is gone") == true)
         #expect(ending { $0.model.snapshots[0].sha256 = "another" }?.message.contains("is gone") == true)
         let other = ending { $0.requests.restores[0].status.basis?.clusterID = "beef" }
-        #expect(other?.message.contains("it was shown for cluster beef") == true)
+        #expect(other?.message.contains("the plan was made for cluster beef") == true)
         let lost = ending(3) { play in
             for name in ["orders-1", "orders-2"] { play.model.change(name) { ($0.pid, $0.data) = (nil, .lost) } }
             _ = play.run { $0.status.phase == .quorumLost }
         }
-        #expect(lost?.message.contains("lost its quorum since") == true)
+        #expect(lost?.message.contains("lost quorum since") == true)
     }
 
     @Test("A plan for a lost cluster is refused once the cluster serves again, or has less left than was shown")
@@ -347,8 +347,8 @@ struct OneTimeRequestTests {
         for _ in 0..<50 { play.step() }
         #expect(play.actions.isEmpty && play.model.movedAside.isEmpty)
         let blocked = play.status.blocked.first { $0.action == "Bootstrap" }
-        #expect(blocked?.reason.contains("spec.bootstrap.restore cannot be done: there is no whole snapshot") == true)
-        #expect(blocked?.unblockedWhen.contains("the data that was kept") == true)
+        #expect(blocked?.reason.contains("spec.bootstrap.restore is not possible: there is no intact snapshot") == true)
+        #expect(blocked?.unblockedWhen.contains("the retained data") == true)
     }
 
     @Test("Members that run are no leftovers: a controller that forgot them takes them back")

@@ -26,7 +26,7 @@ struct PlanFileTests {
     func wellness() throws {
         for note in [nil, try Self.note(replicas: 3)] {
             let plan = Self.plan(note)
-            #expect(plan.steps.isEmpty && plan.notes.isEmpty && plan.summary.contains("as its spec says"), "\(plan)")
+            #expect(plan.steps.isEmpty && plan.notes.isEmpty && plan.summary.contains("matches its spec"), "\(plan)")
         }
         let other = Self.plan(try Self.note(replicas: 5))
         #expect(other.steps.isEmpty && other.summary.hasSuffix("Its spec file differs from its current spec."), "\(other)")
@@ -35,13 +35,16 @@ struct PlanFileTests {
 
     @Test(
         "A file that is refused, or not read yet, is told of with the reason, whether there is something to do or not",
-        arguments: [("SpecRejected", "refused"), ("NotRead", "not read yet"), ("Duplicate", "More than one")])
+        arguments: [
+            ("SpecRejected", "refused"), ("NotRead", "not been read yet"),
+            ("Duplicate", "The cluster is defined in more than one"),
+        ])
     func problems(reason: String, word: String) throws {
         let message = "/specs/o.yaml:5:13: spec.replicas: 12: must be 1 to 9"
         let note = try Self.note(replicas: 3, .init(reason: reason, message: message))
         let idle = Self.plan(note)
         #expect(idle.steps.isEmpty && idle.notes == [message])
-        #expect(idle.summary.contains(word) && !idle.summary.contains("as its spec says"), "\(idle.summary)")
+        #expect(idle.summary.contains(word) && !idle.summary.contains("matches its spec"), "\(idle.summary)")
         let busy = Self.plan(note, replicas: 4)
         #expect(!busy.steps.isEmpty && busy.notes == [message] && busy.summary.contains(word), "\(busy.summary)")
     }

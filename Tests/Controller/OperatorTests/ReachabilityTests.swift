@@ -82,8 +82,8 @@ struct ReachabilityTests {
         #expect(play.now - start >= .seconds(inPods ? 10 : 3) && play.now - start <= .seconds(inPods ? 15 : 8))
         let message =
             inPods
-            ? "The pod \(member) does not answer. Its node a is not ready."
-            : "The machine a does not answer. \(member) is there."
+            ? "The pod \(member) does not respond. Its node a is not ready."
+            : "The host a, which runs \(member), does not respond."
         #expect(places(play).map(\.message) == [message])
         let error = play.status.members.first { $0.name == member }?.errors.last
         #expect(error == (inPods ? "its pod does not answer" : "its machine a does not answer"))
@@ -131,7 +131,7 @@ struct ReachabilityTests {
             input.memory = decision.memory
             #expect(!decision.events.contains { $0.reason == "PodNotReady" })
             let lack = Self.condition("AllMembersReady", decision.status)?.message ?? ""
-            #expect(!lack.contains("orders-4") || lack.contains("its pod does not run yet: ImagePullBackOff"), "\(lack)")
+            #expect(!lack.contains("orders-4") || lack.contains("its pod is not running yet: ImagePullBackOff"), "\(lack)")
         }
     }
 }

@@ -67,7 +67,7 @@ struct ReleaseTests {
         #expect(play.actionNames == ["Restart", "Restart", "Restart", "Restart", "MoveLeader", "Restart", "Restart"])
         #expect(
             play.actions.suffix(2).map(\.description) == [
-                "Restart \(leader) to shorten its log", "Restart \(leader) as Etcd 3.7",
+                "Restart \(leader) to shorten its WAL", "Restart \(leader) as Etcd 3.7",
             ])
         #expect(plan.steps.map(\.action) == play.actions.map(\.description))
         #expect(play.model.nodes.allSatisfy { !$0.hasOldEntries && $0.tuning?.snapshotCount == 10_000 })
@@ -80,7 +80,7 @@ struct ReleaseTests {
         play.cluster.spec.engine.version = "3.7"
         let first = decide(play.input)
         let action = try #require(first.action)
-        #expect(action.description.hasSuffix(" to shorten its log"))
+        #expect(action.description.hasSuffix(" to shorten its WAL"))
         let error = ActionError(action: "Restart", reason: "EngineMissing", message: "no etcd")
         play.memory.record(error, of: action, at: play.now)
         #expect(decide(play.input).action?.description.hasSuffix(" as Etcd 3.7") == true)

@@ -119,7 +119,7 @@ struct RestartTests {
         Self.order("1 orders-2", &play)
         for _ in 0..<10 { play.step() }
         #expect(play.actions.isEmpty)
-        #expect(play.status.blocked.contains { $0.action == "Restart as ordered" && $0.reason == "orders-3 not healthy" })
+        #expect(play.status.blocked.contains { $0.action == "Restart as requested" && $0.reason == "orders-3 not healthy" })
         #expect(play.status.conditions.first { $0.type == "Restarting" }?.message.contains("orders-2") == true)
         Self.order("2 orders-3", &play)
         #expect(play.run { Self.isDone($0) })
@@ -134,7 +134,7 @@ struct RestartTests {
         Self.order("1 orders-3", &play)
         for _ in 0..<3 { play.step() }
         #expect(Self.restarted(play).isEmpty)
-        #expect(play.status.blocked.contains { $0.action == "Restart as ordered" && $0.reason == "no quorum" })
+        #expect(play.status.blocked.contains { $0.action == "Restart as requested" && $0.reason == "no quorum" })
         for name in ["orders-1", "orders-2"] { play.model.change(name) { $0.isHung = false } }
         #expect(play.run { Self.isDone($0) })
         #expect(Self.restarted(play) == ["orders-3"])

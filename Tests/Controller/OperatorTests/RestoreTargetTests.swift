@@ -97,10 +97,10 @@ struct RestoreTargetTests {
             #expect(!play.actionNames.contains { $0 != "ResolveTarget" })
             return status?.message ?? ""
         }
-        #expect(message(Self.restore(.revision(31))).hasPrefix("revision 31 was not seen yet: the highest is 30"))
+        #expect(message(Self.restore(.revision(31))).hasPrefix("revision 31 does not exist yet: the latest is 30"))
         #expect(message(Self.restore(.revision(31))).contains("no recovery window"))
         let early = Timestamp(seconds: 1_700_000_000)
-        #expect(message(Self.restore(.time(early))).hasPrefix("no backup leads to time"))
+        #expect(message(Self.restore(.time(early))).hasPrefix("no backup can restore time"))
         let window = RecoveryWindow(earliest: Timestamp(seconds: 1_799_999_000), latest: Timestamp(seconds: 1_799_999_900))
         for time in [window.latest + .seconds(1), window.latest + .seconds(60)] {
             let told = message(Self.restore(.time(time))) { play in
@@ -114,7 +114,7 @@ struct RestoreTargetTests {
         let compacted = message(Self.restore(.revision(3))) { play in
             for index in play.model.snapshots.indices { play.model.snapshots[index].contents.compactRevision = 5 }
         }
-        #expect(compacted.hasPrefix("no backup leads to revision 3"))
+        #expect(compacted.hasPrefix("no backup can restore revision 3"))
         #expect(message(Self.restore(.beforeDelete("k"))) { $0.model.snapshots = [] }.contains("quorate snapshot orders"))
         #expect(message(Self.restore(.revision(9), from: "file:///nowhere")).contains("no such snapshot"))
     }

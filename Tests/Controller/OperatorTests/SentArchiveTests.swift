@@ -172,7 +172,7 @@ struct SentArchiveTests {
         }
         let seen = try #require(await machine.look())
         #expect(seen.position.index == 3 && seen.spool?.position.index == 9 && seen.lacksSince == since)
-        let message = "The log goes on being archived on this machine, in /backups/archive; nothing has arrived in s3://etcd/"
+        let message = "The WAL is still archived on this host, in /backups/archive; nothing has been uploaded to s3://etcd/"
         #expect(seen.failure?.hasSuffix("\(message)orders since \(since)") == true, "\(seen.failure ?? "")")
 
         var play = Play(replicas: 1) { spec in
@@ -247,7 +247,7 @@ struct SentArchiveTests {
         let news = told.withLock { $0 }
         if isAway {
             #expect(news.count == 1, "\(news)")
-            #expect(news.first?.hasPrefix("the last 6 entries of the log, up to entry 9 and since ") == true, "\(news)")
+            #expect(news.first?.hasPrefix("the last 6 entries of the WAL, up to entry 9 and since ") == true, "\(news)")
         } else {
             #expect(news.isEmpty, "\(news)")
             let there = "s3://etcd/orders/archive/abc-0000000000000000"
@@ -276,7 +276,7 @@ struct SentArchiveTests {
         #expect(ready(base: 0, after: 3599)?.reason == "ArchiveIncomplete")
         #expect(ready(base: 0, after: 3600)?.status == .true)
         let message = ready(base: .max - 1, after: 3600)?.message
-        #expect(message == "s3://b has lost it. Take a snapshot: any moment after it can be restored.")
+        #expect(message == "s3://b has lost it. Take a snapshot: point-in-time recovery is possible from then on.")
     }
 
     @Test("Where nothing is here yet, the bucket is asked before the archive begins")
@@ -287,7 +287,7 @@ struct SentArchiveTests {
         bucket.isAway(true)
         await machine.send()
         let seen = try #require(await machine.look())
-        #expect(seen.failure?.contains("The log is archived once s3://etcd/orders answers") == true)
+        #expect(seen.failure?.contains("Archiving starts once s3://etcd/orders answers") == true)
         #expect(seen.spool == nil && seen.clusterID.isEmpty)
         #expect(try machine.disk.stat("\(Machine.spool)/abc-0000000000000000") == nil)
         bucket.isAway(false)
@@ -509,12 +509,12 @@ struct SentArchiveStateTests {
         state.receive(ArchiveError("no answer"), at: Self.start)
         state.receive(ArchiveError("no answer"), at: Self.start + .seconds(30))
         #expect(Self.failure(state, after: 59) == nil && state.failures == 2)
-        #expect(Self.failure(state, after: 60)?.hasSuffix("nothing has arrived in s3://b since \(Self.start)") == true)
+        #expect(Self.failure(state, after: 60)?.hasSuffix("nothing has been uploaded to s3://b since \(Self.start)") == true)
         var delivery = Self.delivery(3)
         delivery.retention = ArchiveError("AccessDenied")
         state.receive(delivery, at: Self.start + .seconds(60))
         #expect(Self.failure(state, after: 119) == nil && state.failures == 0)
-        #expect(Self.failure(state, after: 120)?.hasPrefix("AccessDenied. The log is still archived") == true)
+        #expect(Self.failure(state, after: 120)?.hasPrefix("AccessDenied. The WAL is still archived") == true)
     }
 
     @Test("It is known since when the first entry waits, however many come after it")

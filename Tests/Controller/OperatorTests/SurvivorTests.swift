@@ -92,7 +92,7 @@ struct SurvivorTests {
     func nothing() {
         var (play, _, _) = Self.lost(leaving: 0)
         let told = Self.ask(.latest, &play)
-        #expect(told?.phase == .failed && told?.message == "there is no whole snapshot of this cluster")
+        #expect(told?.phase == .failed && told?.message == "there is no intact snapshot of this cluster")
         #expect(play.actions.isEmpty)
     }
 

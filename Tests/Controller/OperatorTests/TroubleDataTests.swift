@@ -145,7 +145,7 @@ struct TroubleDataTests {
             type: "MemberDiffers", status: .false, reason: "NotFound", message: "", observedGeneration: 1,
             lastTransitionTime: input.now)
         #expect(TroubleKind.memberDiffers.verdict(input, passed, isNew: true) == verdict)
-        #expect(verdict.message == "Members' data was not compared: orders-2 does not answer.")
+        #expect(verdict.message == "The members' data was not compared: orders-2 does not respond.")
     }
 
     @Test("All voters are asked for one revision that each of them has, and only where all run the same version")
@@ -195,7 +195,7 @@ struct TroubleDataTests {
         #expect(same.verdict == .same && same.revision == 7)
         #expect(await Self.compare { id, _ in (id == 2 ? 6 : 5, 3) }.verdict == .differ([2]))
         let silent = await Self.compare { id, _ in id == 1 ? (5, 3) : nil }
-        #expect(silent.verdict == nil && silent.failure == "orders-2 gave no hash of revision 7")
+        #expect(silent.verdict == nil && silent.failure == "orders-2 returned no hash for revision 7")
         let compacted = await Self.compare { id, _ in (5, id == 1 ? 3 : 4) }
         #expect(compacted.verdict == nil && compacted.failure != nil)
         // Where the cluster was compacted while they were asked, they are asked once more.
@@ -217,7 +217,7 @@ struct TroubleDataTests {
             hash: { voter, _ in HashKVResponse(header: ResponseHeader(memberID: 1), hash: UInt32(voter.id)) },
             hasKeys: { _, _ in true })
         let comparison = await DataWatch.compare(Self.voters(at: [7, 7, 7]), 1, 7, questions)
-        #expect(comparison.verdict == nil && comparison.failure == "orders-2 gave no hash of revision 7")
+        #expect(comparison.verdict == nil && comparison.failure == "orders-2 returned no hash for revision 7")
     }
 
     @Test("While nothing is written, data is compared though its last revision was compacted")

@@ -56,7 +56,7 @@ struct UsersTests {
         for _ in 0..<200 { #expect(play.step().restores.isEmpty) }
         #expect(play.actions.isEmpty && play.status.phase != .quorumLost, "\(play.actionNames)")
         let condition = play.status.conditions.first { $0.type == "AuthenticationRequired" }
-        #expect(condition?.status == .true && condition?.message.contains("/password has the password of root") == true)
+        #expect(condition?.status == .true && condition?.message.contains("/password holds the root password") == true)
         play.model.agreements[0].users = .butRoot
         #expect(play.run { $0.isSettled })
     }
@@ -110,8 +110,9 @@ struct UsersTests {
                 for written in play.step().restores { last = written.status }
             }
             let summary = last?.report?.summary ?? ""
-            #expect(last?.phase == .awaitingApproval && summary.contains("Authentication is enabled in it"), "\(summary)")
-            #expect(summary.contains("until spec.auth names") == (auth == nil))
+            #expect(
+                last?.phase == .awaitingApproval && summary.contains("Authentication is enabled in this data"), "\(summary)")
+            #expect(summary.contains("until spec.auth provides") == (auth == nil))
         }
     }
 }

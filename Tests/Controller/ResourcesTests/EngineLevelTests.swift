@@ -47,8 +47,8 @@ struct EngineLevelTests {
             (["3.5.30"], "3.7", "orders-1 runs 3.5.30: give 3.6 first, and 3.7 once"),
             (["3.7.1"], "3.5", "orders-1 runs 3.7.1: give 3.6 first, and 3.5 once"),
             (["3.6.14", "3.5.30"], "3.7", "orders-2 runs 3.5.30: give 3.6 first"),
-            (["3.5.1"], "3.4", "etcd 3.4 cannot read what 3.5.1 wrote, which orders-1 runs: stay at 3.5"),
-            (["3.6.14"], "3.4", "etcd 3.4 cannot read what 3.6.14 wrote, which orders-1 runs: stay at 3.6"),
+            (["3.5.1"], "3.4", "etcd 3.4 cannot read what 3.5.1 wrote, which orders-1 runs: stay on 3.5"),
+            (["3.6.14"], "3.4", "etcd 3.4 cannot read what 3.6.14 wrote, which orders-1 runs: stay on 3.6"),
             (["3.5.26", "3.5.25"], "3.6", "follow on 3.5.26 or later, and orders-2 runs 3.5.25"),
             (["3.6.4"], "3.7", "follow on 3.6.11 or later, and orders-1 runs 3.6.4"),
         ])

@@ -63,7 +63,7 @@ import YAML
         let open = Manifest.read(manifest("runtime: {kubernetes: {}}")).warnings
         #expect(open.count == 1 && open[0].description.contains("add tls: {}"))
         let kept = Manifest.read(manifest("tls: {}\nruntime: {kubernetes: {}}\nbackup: {}")).warnings
-        #expect(kept.count == 1 && kept[0].description.contains("keep snapshots in a bucket"))
+        #expect(kept.count == 1 && kept[0].description.contains("prefer a bucket"))
     }
 
     @Test func podsAreTheDefaultOnKubernetes() {

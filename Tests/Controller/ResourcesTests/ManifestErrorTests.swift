@@ -29,8 +29,8 @@ import YAML
         ("engine: {type: etcd}", #"5:18: spec.engine.type: "etcd": must be Native or Etcd; did you mean Etcd?"#),
         (
             "engine: {type: Native, version: '3.4'}",
-            #"5:35: spec.engine.version: "3.4": the native engine keeps the API and disk of etcd 3.5 to 3.7: give version "#
-                + #""3.5", "3.6", "3.7" or none, or type: Etcd"#
+            #"5:35: spec.engine.version: "3.4": the native engine supports etcd 3.5 to 3.7: set version "#
+                + #""3.5", "3.6", "3.7" or use type: Etcd"#
         ),
         ("engine: {version: 3.5}", #"5:21: spec.engine.version: 3.5: must be a string; write "3.5""#),
         (
@@ -40,11 +40,11 @@ import YAML
         ("engine: {versoin: '3.5'}", "5:12: spec.engine.versoin: unknown field; did you mean version?"),
         (
             "engine: {zzz: 1}",
-            "5:12: spec.engine.zzz: unknown field; known here: binaryDirectory, type, version"
+            "5:12: spec.engine.zzz: unknown field; the known fields are binaryDirectory, type, version"
         ),
         (
             "runtime: {hosts: {}, kubernetes: {}}\ntls: {}",
-            "5:36: spec.runtime.kubernetes: members are either in pods or on hosts: remove hosts, or kubernetes"
+            "5:36: spec.runtime.kubernetes: members run either in pods or on hosts: remove hosts or kubernetes"
         ),
         (
             "runtime:\n  process:\n    host: a b",
@@ -52,7 +52,7 @@ import YAML
         ),
         (
             "runtime: {process: {host: 0.0.0.0}}",
-            #"5:29: spec.runtime.process.host: "0.0.0.0": must be an address that members can be reached by"#
+            #"5:29: spec.runtime.process.host: "0.0.0.0": must be an address at which members can be reached"#
         ),
         (
             "runtime: {process: {dataDirectory: ''}}",
@@ -61,12 +61,11 @@ import YAML
         ("storage: {quota: 0}", "5:20: spec.storage.quota: 0: must be 1 or more"),
         (
             "storage: {quota: 2}",
-            "5:20: spec.storage.quota: 2: is 2 bytes, which the first writes fill: did you mean 2Gi? Give at least 16Mi"
+            "5:20: spec.storage.quota: 2: is only 2 bytes; did you mean 2Gi? Use at least 16Mi"
         ),
         (
             "storage: {quota: 8192}",
-            "5:20: spec.storage.quota: 8192: is 8192 bytes, which the first writes fill: did you mean 8192Mi? Give at least "
-                + "16Mi"
+            "5:20: spec.storage.quota: 8192: is only 8192 bytes; did you mean 8192Mi? Use at least 16Mi"
         ),
         (
             "storage: {quota: 2GB}",
@@ -111,7 +110,7 @@ import YAML
         (
             "backup: {schedule: '* * * *'}",
             #"5:22: spec.backup.schedule: "* * * *": must have five fields (minute hour day-of-month "#
-                + #"month day-of-week), and has 4"#
+                + #"month day-of-week), not 4"#
         ),
         (
             "backup: {timeZone: ../etc}",
@@ -128,12 +127,12 @@ import YAML
         ),
         (
             "maintenance: {compaction: {mode: Periodic, retention: 10}}",
-            "5:57: spec.maintenance.compaction.retention: 10: must be a duration such as 1h where mode is Periodic"
+            "5:57: spec.maintenance.compaction.retention: 10: must be a duration such as 1h if mode is Periodic"
         ),
         (
             "maintenance: {compaction: {mode: Revision, retention: 1h}}",
             #"5:57: spec.maintenance.compaction.retention: "1h": must be a number of revisions such as "#
-                + #"10000 where mode is Revision"#
+                + #"10000 if mode is Revision"#
         ),
         (
             "maintenance: {defragmentation: {minFragmentation: 45}}",
@@ -168,7 +167,7 @@ import YAML
         ),
         (
             "bootstrap: {adopt: {endpoints: []}}",
-            "5:34: spec.bootstrap.adopt.endpoints: name at least one client URL of the running cluster"
+            "5:34: spec.bootstrap.adopt.endpoints: give at least one client URL of the running cluster"
         ),
         (
             "bootstrap: {adopt: {endpoints: ['http://a:1'], passwordFile: x, passwordSecret: {name: y}}}",
@@ -181,8 +180,8 @@ import YAML
         ),
         (
             "runtime: {kubernetes: {}}\nbootstrap: {adopt: {endpoints: ['http://a:1'], passwordFile: x}}",
-            "6:14: spec.bootstrap: on Kubernetes a spec cannot name the operator's files: in bootstrap.adopt give "
-                + "clientSecret, authoritySecret and passwordSecret in place of client, authority and passwordFile"
+            "6:14: spec.bootstrap: on Kubernetes, a spec cannot name the operator's files: in bootstrap.adopt, use "
+                + "clientSecret, authoritySecret and passwordSecret instead of client, authority and passwordFile"
         ),
         (
             "bootstrap: {adopt: {endpoints: ['10.0.0.5:2379']}}",
@@ -192,11 +191,12 @@ import YAML
         (
             "bootstrap: {adopt: {endpoints: ['http://a:1'], clusterID: XYZ}}",
             #"5:61: spec.bootstrap.adopt.clusterID: "XYZ": "#
-                + "must be a cluster's id as etcd prints it: 1 to 16 digits, 0 to 9 and a to f"
+                + "must be a cluster ID as etcd prints it: 1 to 16 hexadecimal digits in lower case"
         ),
         (
             "bootstrap: {restore: {from: 'ftp://b/x'}}",
-            #"5:31: spec.bootstrap.restore.from: "ftp://b/x": must be a path, or a URI that begins with file:/// or s3://"#
+            #"5:31: spec.bootstrap.restore.from: "ftp://b/x": must be a path, or a URI that starts with file:/// or "#
+                + #"s3://"#
         ),
         (
             "bootstrap: {restore: {target: {}}}",
@@ -210,7 +210,8 @@ import YAML
         ),
         (
             "bootstrap: {restore: {target: {latest: false}}}",
-            "5:42: spec.bootstrap.restore.target.latest: false: must be true; for another moment name that instead"
+            "5:42: spec.bootstrap.restore.target.latest: false: must be true; for another target, set that field "
+                + "instead"
         ),
         (
             "bootstrap: {restore: {target: {revision: 0}}}",
@@ -230,7 +231,7 @@ import YAML
         ),
         (
             "bootstrap: {restore: {target: {marker: deploy}}}",
-            "5:42: spec.bootstrap.restore.target.marker: not supported yet: name a revision, a time, or beforeDelete"
+            "5:42: spec.bootstrap.restore.target.marker: not supported yet: give a revision, a time or beforeDelete"
         ),
         ("paused: 1", "5:11: spec.paused: 1: must be true or false"),
         (
@@ -265,8 +266,9 @@ import YAML
         ),
         (
             "kind: EtcdSnapshot\napiVersion: quorate.dev/v1alpha1\nmetadata: {name: a, selfLink: x}\nspec: {clusterRef: b}",
-            "3:21: metadata.selfLink: unknown field; known here: annotations, creationTimestamp, deletionTimestamp, finalizers,"
-                + " generation, labels, managedFields, name, namespace, resourceVersion, uid"
+            "3:21: metadata.selfLink: unknown field; the known fields are annotations, creationTimestamp, "
+                + "deletionTimestamp, finalizers, generation, labels, managedFields, name, namespace, resourceVersion, "
+                + "uid"
         ),
         (
             "kind: EtcdSnapshot\napiVersion: quorate.dev/v1alpha1\nmetadata: {name: a, labels: {-x: y}}\nspec: {clusterRef: b}",
@@ -341,7 +343,7 @@ import YAML
             """)
         let bytes = Array(text.utf8)
         let reading = Manifest.read(bytes, file: "orders.yaml", knowsZone: { _ in false })
-        let verdict = "is not a time zone of this machine: see /usr/share/zoneinfo"
+        let verdict = "is not a time zone that this host knows: see /usr/share/zoneinfo"
         #expect(
             reading.errors.map(\.description) == [
                 #"orders.yaml:5:45: spec.backup.timeZone: "Europe/Berln": \#(verdict)"#,
@@ -370,7 +372,7 @@ import YAML
         let reading = Manifest.read(text)
         #expect(
             reading.errors.map(\.description) == [
-                #"orders.yaml:9:18: metadata.name: EtcdCluster "orders" is in line 3 already"#
+                #"orders.yaml:9:18: metadata.name: EtcdCluster "orders" is already defined in line 3"#
             ])
         let elsewhere =
             manifest("replicas: 1") + "---\n"
@@ -390,11 +392,13 @@ import YAML
         ),
         (
             "storage: {quota: 8Mi}",
-            #"5:20: spec.storage.quota: "8Mi": is soon full, and the cluster read-only: give at least 16Mi"#
+            #"5:20: spec.storage.quota: "8Mi": is too small, and would soon make the cluster read-only: use at "#
+                + #"least 16Mi"#
         ),
         (
             "recovery: {quorumLoss: {mode: Automatic}}",
-            "5:13: spec.recovery: quorumLoss.mode is Automatic, and without spec.backup there is nothing to recover from"
+            "5:13: spec.recovery: quorumLoss.mode is Automatic, but without spec.backup there is nothing to "
+                + "restore from"
         ),
         (
             "backup: {timeZone: UTC}",

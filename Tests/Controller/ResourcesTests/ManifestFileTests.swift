@@ -65,7 +65,7 @@ import YAML
     @Test(arguments: [
         ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]),
         ("restore-into-new", ["orders-copy"]), ("s3", ["payments"]), ("kubernetes", ["orders"]),
-        ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["orders"]),
+        ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["carts"]),
     ])
     func examplesAreRead(name: String, clusters: [String]) throws {
         let reading = Manifest.read(try Repository.read("examples/\(name).yaml"), file: "\(name).yaml")

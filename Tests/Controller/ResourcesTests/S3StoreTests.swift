@@ -48,7 +48,8 @@ struct S3StoreTests {
             ),
             (
                 "s3: {bucket: etcd, endpoint: 's3.example.com:9000'}",
-                #"49: spec.backup.store.s3.endpoint: "s3.example.com:9000": must begin with https:// or http://: write "#
+                #"49: spec.backup.store.s3.endpoint: "s3.example.com:9000": must start with https:// or http://: "#
+                    + #"write "#
                     + #"https://s3.example.com:9000"#
             ),
             (
@@ -59,26 +60,29 @@ struct S3StoreTests {
             (
                 "s3: {bucket: etcd, endpoint: 'https://s3.example.com/etcd/a'}",
                 #"49: spec.backup.store.s3.endpoint: "https://s3.example.com/etcd/a": must end after the host: write "#
-                    + #"https://s3.example.com, and the rest as bucket and prefix"#
+                    + #"https://s3.example.com, and put the rest in bucket and prefix"#
             ),
             (
                 "s3: {bucket: etcd, endpoint: 'https://key:secret@s3.example.com'}",
-                #"49: spec.backup.store.s3.endpoint: "https://key:secret@s3.example.com": must not have a user: keys are in "#
-                    + #"credentialsFile or in the environment"#
+                #"49: spec.backup.store.s3.endpoint: "https://key:secret@s3.example.com": must not contain a user: "#
+                    + #"put credentials in "#
+                    + #"credentialsFile or the environment"#
             ),
             (
                 "s3: {bucket: etcd, endpoint: 'https://s3.example.com:0'}",
-                #"49: spec.backup.store.s3.endpoint: "https://s3.example.com:0": must have a host, and a port where it is "#
+                #"49: spec.backup.store.s3.endpoint: "https://s3.example.com:0": must have a host, and optionally a "#
+                    + #"port "#
                     + #"not the usual one"#
             ),
             (
                 "s3: {bucket: etcd, endpoint: 'https://etcd.s3.example.com'}",
-                #"49: spec.backup.store.s3.endpoint: "https://etcd.s3.example.com": must not begin with the bucket's name: "#
-                    + #"write https://s3.example.com, or addressing: Path where the host itself is called so"#
+                #"49: spec.backup.store.s3.endpoint: "https://etcd.s3.example.com": must not start with the "#
+                    + #"bucket's name: "#
+                    + #"write https://s3.example.com, or set addressing: Path if that is the host's own name"#
             ),
             (
                 "directory: {path: x}, s3: {bucket: etcd}",
-                #"46: spec.backup.store.s3: snapshots are kept in one place: remove directory, or s3"#
+                #"46: spec.backup.store.s3: a cluster has one backup store: remove directory or s3"#
             ),
         ] as [(String, String)])
     func refusals(store: String, expected: String) {

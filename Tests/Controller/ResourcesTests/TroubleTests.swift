@@ -48,14 +48,14 @@ struct TroubleTests {
             ("AlarmsActive", .true, "NOSPACE of orders-1", "Database full", ""),
             ("AlarmsActive", .true, "CORRUPT of orders-1", "Data differs between members", "etcdctl alarm disarm"),
             ("DataLost", .true, "LastCopy", "Data on no disk", "quorate snapshot orders"),
-            ("StatusStored", .false, "NoSpace", "Status may be old", ""),
+            ("StatusStored", .false, "NoSpace", "Status may be stale", ""),
             ("Degraded", .true, "UnhealthyMembers", "Member down", "quorate describe ec orders"),
-            ("Degraded", .true, "EngineMissing", "The controller fails", "quorate describe ec orders"),
+            ("Degraded", .true, "EngineMissing", "Controller error", "quorate describe ec orders"),
             ("BackupReady", .false, "SnapshotFailed", "Backups fail", "quorate snapshot orders"),
             ("BackupReady", .false, "NoSnapshot", "No snapshot", "quorate snapshot orders"),
             ("BackupReady", .false, "SnapshotOverdue", "Backups fail", "quorate describe ec orders"),
             ("BackupVerified", .false, "SnapshotDamaged", "Backup damaged", "quorate snapshot orders"),
-            ("BackupVerified", .unknown, "NotProven", "Backup not proven", "the schedule."),
+            ("BackupVerified", .unknown, "NotProven", "Backup not verified", "the schedule."),
             ("BackupReady", .unknown, "StoreUnreadable", "Backups cannot be read", "quorate snapshot orders"),
             ("BackupReady", .unknown, "StoreFull", "Backups cannot be read", "spec.backup.retention"),
             ("Synced", .false, "SpecRejected", "Spec file refused", ""),
@@ -76,7 +76,7 @@ struct TroubleTests {
             ("Quorate", .false, "QuorumLost"), ("ClusterIDMismatch", .true, "AnotherCluster"),
         ])
         cluster.status.blocked = [
-            Self.blocked("Retention", "3 snapshots have no mark", until: "they are moved away")
+            Self.blocked("Retention", "3 snapshots have no owner", until: "they are moved away")
 
         ]
         let troubles = cluster.troubles(at: Self.now)
@@ -105,10 +105,10 @@ struct TroubleTests {
         var cluster = Self.cluster()
         cluster.status.blocked = [
             Self.blocked("Defragment orders-2", "not every member is healthy", until: "every member is healthy"),
-            Self.blocked("Start orders-2", "it ended by itself", until: "it is started again after a pause"),
+            Self.blocked("Start orders-2", "it exited", until: "it is restarted after a backoff"),
         ]
         #expect(cluster.troubles.isEmpty)
-        cluster.status.blocked = [Self.blocked("Provision orders-4", "no machine is free", until: "another machine joins")]
+        cluster.status.blocked = [Self.blocked("Provision orders-4", "no machine is free", until: "another host joins")]
         #expect(cluster.trouble(at: Self.now) == "Blocked: Provision orders-4")
         cluster.status.operation = OperationStatus(type: .scaleUp, step: "Provision", startedAt: Self.now, intent: "")
         #expect(cluster.trouble(at: Self.now) == "")

@@ -38,10 +38,10 @@ import Testing
     }
 
     @Test func refusesWhatIsNoZone() throws {
-        #expect(throws: ZoneError(message: "no TZif file")) {
+        #expect(throws: ZoneError(message: "not a TZif file")) {
             try ZoneRules(tzif: Array("hello, world".utf8))
         }
-        #expect(throws: ZoneError(message: "the file ends too soon")) { try ZoneRules(tzif: []) }
+        #expect(throws: ZoneError(message: "the file is truncated")) { try ZoneRules(tzif: []) }
         let whole = try Repository.read(absolute: "/usr/share/zoneinfo/Europe/Berlin")
         for count in 0..<whole.count {
             #expect(throws: ZoneError.self) { try ZoneRules(tzif: Array(whole.prefix(count))) }

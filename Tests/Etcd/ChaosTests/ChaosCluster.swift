@@ -43,7 +43,7 @@ final class ChaosCluster {
     /// How the members are: of use when one does not do what it should.
     var story: String {
         self.members.map { member in
-            let state = member.status.map { "ended with \($0)" } ?? "runs"
+            let state = member.status.map { "exited with \($0)" } ?? "runs"
             let log = member.log.split(separator: "\n").suffix(12).joined(separator: "\n")
             return "\(member.name) (\(member.kind)) \(state):\n\(log)"
         }.joined(separator: "\n")

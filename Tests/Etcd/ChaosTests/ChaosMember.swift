@@ -95,7 +95,7 @@ final class ChaosMember: Sendable {
         guard let child = self.child.withLock(\.self) else { return }
         child.signal(SIGTERM)
         let status = try await poll("\(self.name) ends in order") { child.status }
-        guard status == 0 else { throw TestSupportError("\(self.name) ended with \(status): \(self.log.suffix(3000))") }
+        guard status == 0 else { throw TestSupportError("\(self.name) exited with \(status): \(self.log.suffix(3000))") }
     }
 
     var pid: Int32? { self.child.withLock { $0?.pid } }

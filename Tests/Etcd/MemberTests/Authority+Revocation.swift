@@ -51,7 +51,7 @@ extension Authority {
             }
             return signed.serializedBytes
         } catch {
-            throw Certificates.CertificateError("the revocation list cannot be made: \(error)")
+            throw Certificates.CertificateError("the revocation list cannot be created: \(error)")
         }
     }
 

@@ -31,7 +31,7 @@ struct LogOfMemberTests {
             }
         }
         let first = try await MemberServer.start(settings[0], log: { log.write($0) }) { Issue.record("it ended: \($0)") }
-        try await wait(for: "starting the member m0", "begins the cluster")
+        try await wait(for: "starting the member m0", "starts the cluster")
         try await wait(for: "peer became inactive", "127.0.0.1:\(ports[3])", "refused")
         try await wait(for: "no leader for", "2 are needed", "cannot reach")
         let second = try await MemberServer.start(settings[1]) { Issue.record("the second ended: \($0)") }

@@ -17,8 +17,8 @@ struct SecureClientTests {
         #expect(try await member.run(files.show(nil), "get", "a") == nil)
         #expect(try await member.run([], scheme: "http", "get", "a") == nil)
         let log = member.log.text
-        #expect(log.contains("refused a client from 127.0.0.1: it showed no certificate"), "\(log)")
-        #expect(log.contains("refused a client from 127.0.0.1: it does not speak TLS"), "\(log)")
+        #expect(log.contains("refused a client from 127.0.0.1: it presented no certificate"), "\(log)")
+        #expect(log.contains("refused a client from 127.0.0.1: it does not use TLS"), "\(log)")
         try await member.stop()
     }
 

@@ -103,7 +103,7 @@ struct SecurePeerTests {
         try await self.exchange(Array(seats[..<2]), "without it")
         #expect(Loopback.get("/health", port: odd.etcd.clientPort) != 200)
         _ = try await poll("it is said") {
-            let here = seats[0].log.text.contains("which is not among the trusted authorities")
+            let here = seats[0].log.text.contains("which is not among the trusted CAs")
             return here && odd.log.text.contains("the member") ? true : nil
         }
         for seat in seats { try await seat.stop() }

@@ -12,10 +12,10 @@ struct VerdictTests {
         /// Why this one is refused everywhere, in the member's log.
         var reason: String? {
             switch self {
-            case .none: "it showed no certificate"
-            case .stranger: "was issued by \"other\", which is not among the trusted authorities"
+            case .none: "it presented no certificate"
+            case .stranger: "was issued by \"other\", which is not among the trusted CAs"
             case .expired: "ended at"
-            case .early: "begins only at"
+            case .early: "is not valid before"
             case .revoked: "is revoked"
             case .good, .server, .otherHost: nil
             }

@@ -116,6 +116,6 @@ struct ClientTests {
         #expect(error(409, #"{"reason":"AlreadyExists"}"#).code == .alreadyExists)
         #expect(error(409, #"{"reason":"Conflict"}"#).code == .conflict)
         #expect(error(429, #"{"details":{"retryAfterSeconds":10}}"#).retryAfter == .seconds(10))
-        #expect(error(404, "404 page not found").message == "the API server answered 404: 404 page not found")
+        #expect(error(404, "404 page not found").message == "the API server responded with 404: 404 page not found")
     }
 }

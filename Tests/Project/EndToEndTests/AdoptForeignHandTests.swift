@@ -52,7 +52,7 @@ extension EndToEnd {
             }
             let before = Set(try await old.list(at: Self.endpoints(load)))
             let described = try await stage.quorate("describe", "ec", "orders").text
-            for words in ["somebody else changed the members of the cluster", change] {
+            for words in ["the cluster's membership was changed by someone else", change] {
                 #expect(described.contains(words), "\(described)")
             }
             try await load.goesOn()

@@ -56,7 +56,7 @@ extension EndToEnd {
             #expect(Set(cluster.endpoints) == Set(old.members.map(\.clientURL)), "clients find them where they were")
             // The controller's own directories have links to them.
             let directories = Set(cluster.status.members.map { Self.resolved($0.dataDirectory) })
-            #expect(directories == Set(old.members.map { Self.resolved($0.dataDirectory) }), "data stays where it is")
+            #expect(directories == Set(old.members.map { Self.resolved($0.dataDirectory) }), "data is left in place")
             #expect(try await Self.members(of: old, at: cluster.endpoints) == before)
         }
 

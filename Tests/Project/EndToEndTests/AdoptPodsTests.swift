@@ -35,7 +35,7 @@ extension EndToEnd {
                         .secret, "default", name,
                         .mapping(["metadata": .mapping(["annotations": .mapping(["quorate.dev/adopted-by": "orders"])])]))
                 }
-                let found = try await adopting("the old cluster is found", "nobody has approved it")
+                let found = try await adopting("the old cluster is found", "the adoption has not been approved")
                 let id = try #require(found.split(separator: "\"").dropFirst().first.map(String.init), "\(found)")
                 let approval: Node = .mapping(["adopt": .mapping(["clusterID": .string(id)])])
                 stage.kubernetes.merge(

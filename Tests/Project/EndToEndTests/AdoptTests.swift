@@ -63,7 +63,7 @@ extension EndToEnd {
                 try await poll("\(member.name) ends; its log:\n\(member.log.suffix(2000))") {
                     member.isRunning ? nil : ()
                 }
-                #expect(!Files.list("\(member.dataDirectory)/member/wal").isEmpty, "\(member.name) has its log")
+                #expect(!Files.list("\(member.dataDirectory)/member/wal").isEmpty, "\(member.name) has its WAL")
                 #expect(Files.exists("\(member.dataDirectory)/member/snap/db"), "\(member.name) has its database")
             }
         }

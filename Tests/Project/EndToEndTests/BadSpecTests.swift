@@ -62,7 +62,7 @@ extension EndToEnd {
                         // Whether the controller has read the file yet or not.
                         let plan = try await stage.quorate("plan", "orders")
                         #expect(plan.exitCode == 0 && plan.text.contains(place), "\(mistake): \(plan.text)")
-                        #expect(plan.text.contains("spec file is refused"), "\(mistake): \(plan.text)")
+                        #expect(plan.text.contains("spec file was rejected"), "\(mistake): \(plan.text)")
                     }
                     try await poll("the controller tells of \(place)") {
                         stage.controller.log.dropFirst(seen).contains(place) ? () : nil

@@ -32,7 +32,7 @@ extension EndToEnd {
                     "drill", "-f", "drill.yaml", "--report", "report.html", timeout: .seconds(180))
                 #expect(held.exitCode == 0, "\(held.text)")
                 #expect(held.text.contains("Passed in"))
-                #expect(held.text.contains("It begins with revision"))
+                #expect(held.text.contains("It starts at revision"))
                 #expect(Files.read("\(stage.path)/report.html").contains(#""scenario":"quorum-loss""#))
                 let runs = try await stage.quorate("get", "ed")
                 #expect(runs.text.contains("Passed"), "\(runs.text)")

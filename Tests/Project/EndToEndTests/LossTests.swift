@@ -67,7 +67,7 @@ extension EndToEnd {
 
                 let survivor = try await Self.leaveOne(stage, before)
                 let asked = try await stage.quorate("restore", "orders")
-                #expect(asked.exitCode == 3 && asked.text.contains("surviving members' logs"), "\(asked.text)")
+                #expect(asked.exitCode == 3 && asked.text.contains("surviving members' WALs"), "\(asked.text)")
                 let done = try await stage.quorate("restore", "orders", "--approve")
                 #expect(done.exitCode == 0, "\(done.text)")
                 let sources = done.text.split(separator: "\n").filter { $0.hasPrefix("From ") }

@@ -169,7 +169,7 @@ extension EndToEnd {
                 let join = ["--join", "\(site.machines.address(of: "c")):7301", "--join-only", "--data-dir", "\(site.path)/x"]
                 let token = try await site.token()
                 let forged = String(token.dropLast(66)) + (token.dropLast(65).last == "0" ? "1." : "0.") + token.suffix(64)
-                for (text, word) in [("nonsense", "is not a token"), (forged, "not made by this controller")] {
+                for (text, word) in [("nonsense", "is not a token"), (forged, "not issued by this controller")] {
                     let answer = try await site.run(on: "a", ["agent", "--token", text] + join)
                     #expect(answer.exitCode == 1 && answer.text.contains(word), "\(answer.text)")
                 }

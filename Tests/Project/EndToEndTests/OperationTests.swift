@@ -110,7 +110,7 @@ extension EndToEnd {
             #expect(asked.exitCode == 3, "without a terminal nobody can be asked: \(asked.text)")
             let deleted = try await stage.quorate("delete", "ec", "orders", "--yes")
             #expect(deleted.exitCode == 0, "\(deleted.text)")
-            #expect(await stage.get("\(Stage.clusters)/orders")?.status == 404, "the command waits until it is gone")
+            #expect(await stage.get("\(Stage.clusters)/orders")?.status == 404, "the command waits for the deletion")
             for pid in before.pids.values { #expect(!Processes.isAlive(pid)) }
             for member in before.status.members { #expect(Files.exists(member.dataDirectory), "\(member.name)'s data is kept") }
 

@@ -56,6 +56,7 @@ extension EndToEnd {
                         try await Command.run("/bin/sh", ["-c", "\(change) user passwd root --interactive=false"]).status == 0)
                     try await stage.awaits("the controller notices the password \(new)") { cluster in
                         cluster.condition("AuthenticationRequired")?.status == status
+                            && cluster.condition("Ready")?.status == (status == .true ? .unknown : .true)
                     }
                 }
                 #expect(try await stage.quorate("snapshot", "orders", "--wait").exitCode == 0)

@@ -61,7 +61,7 @@ extension EndToEnd {
                     "restore", "orders", "--prefix", "/orders/", "--before-delete", "/orders/217")
                 #expect(asked.exitCode == 3, "\(asked.text)")
                 for words in [
-                    "112 keys to bring back, 1.3 MiB in all", "by revision \(mistake)", "1 changed key and 1 new key",
+                    "112 keys to restore, 1.3 MiB in all", "by revision \(mistake)", "1 changed key and 1 new key",
                 ] {
                     #expect(asked.text.contains(words), "\(words): \(asked.text)")
                 }
@@ -84,7 +84,7 @@ extension EndToEnd {
                 #expect(try await keys.all() == expected)
                 let again = try await stage.quorate(
                     "restore", "orders", "--prefix", "/orders/", "--before-delete", "/orders/217", "--approve")
-                #expect(again.exitCode == 0 && again.text.contains("Nothing to bring back"), "\(again.text)")
+                #expect(again.exitCode == 0 && again.text.contains("Nothing to restore"), "\(again.text)")
                 #expect(try await stage.awaitsSettled(3).pids == cluster.pids, "nothing was stopped")
                 try await Self.afterCompaction(stage, keys)
             }

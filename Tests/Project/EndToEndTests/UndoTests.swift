@@ -27,7 +27,8 @@ extension EndToEnd {
                 #expect(kept[Writer.key(199)] != nil && kept[Writer.key(499)] == nil, "the mistake")
 
                 let shown = try await stage.quorate("restore", "orders", "--undo")
-                #expect(shown.exitCode == 3 && shown.text.contains("what the last restore moved aside"), "\(shown.text)")
+                #expect(
+                    shown.exitCode == 3 && shown.text.contains("the data that the last restore moved aside"), "\(shown.text)")
                 #expect(shown.text.contains("/removed/orders-"), "it names whose data is brought back: \(shown.text)")
                 let undone = try await stage.quorate("restore", "orders", "--undo", "--approve")
                 #expect(undone.exitCode == 0, "\(undone.text)")

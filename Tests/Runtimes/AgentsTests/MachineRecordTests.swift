@@ -187,7 +187,7 @@ struct MachineRecordTests {
         }
         #expect(try LostCluster.choose(all).map(\.path) == ["2:/x/cluster.json"])
         let report = LostCluster.report(try LostCluster.choose(all), own: [], approval: "x")
-        #expect(report.contains("  members: on the machines a, b"))
+        #expect(report.contains("  members: on the hosts a, b"))
     }
 }
 

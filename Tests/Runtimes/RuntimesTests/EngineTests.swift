@@ -119,7 +119,9 @@ struct EngineTests {
             #expect(try await runtime.engine(for: choice).version == "3.5.21")
             choice.version = "3.6"
             let error = await fails(.engineMissing) { try await runtime.engine(for: choice) }
-            let words = ["found no quorate to run members of etcd 3.6 with", program, "asked for its version of etcd 3.6"]
+            let words = [
+                "found no quorate binary to run members of etcd 3.6 with", program, "asked for its version of etcd 3.6",
+            ]
             for word in words { #expect("\(error as Any)".contains(word)) }
         }
     }
@@ -129,7 +131,7 @@ struct EngineTests {
         try await Machine.run { machine in
             let program = machine.root + "/bin/etcd"
             try machine.write("#!/bin/sh\necho 'etcd Version: 3.7.1'\n", to: program)
-            let runtime = machine.runtime { $0.prepareData = { "\($1) stops at \($0)" } }
+            let runtime = machine.runtime { $0.prepareData = { "\($1) cannot read \($0)" } }
             _ = try await runtime.run("/bin/chmod", ["+x", program], timeLimit: .seconds(10))
             let choice = EngineChoice(type: .etcd, version: "3.7", binaryDirectory: machine.root + "/bin")
             let cluster = machine.cluster("unfit", choice)

@@ -80,7 +80,7 @@ struct OwnershipTests {
             _ = try await runtime.provision("orders-1", of: first)
             #expect(try await runtime.members(of: second).isEmpty)
             let error = await fails(.refused) { try await runtime.provision("orders-1", of: second) }
-            #expect(error?.message.hasSuffix("/shared/orders-1 is of cluster a/orders") == true)
+            #expect(error?.message.hasSuffix("/shared/orders-1 belongs to cluster a/orders") == true)
             #expect(try await runtime.strangers(of: second) == [error?.message ?? ""])
             #expect(try await runtime.strangers(of: first) == [])
         }
@@ -101,7 +101,7 @@ struct OwnershipTests {
             #expect(
                 try machine.text(of: cluster.dataDirectory + "/orders-1/place.json").contains("owner") == false, "only seen")
             #expect(try await runtime.tend(cluster).map(\.place.name) == found)
-            #expect(try await runtime.strangers(of: cluster).count == 1, "orders-5 is of another cluster")
+            #expect(try await runtime.strangers(of: cluster).count == 1, "orders-5 belongs to another cluster")
             await fails(.refused) { try await runtime.retire("orders-5", of: cluster, label: "x") }
 
             // After a restore the cluster has another id.

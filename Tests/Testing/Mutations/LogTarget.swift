@@ -51,7 +51,7 @@ public struct LogTarget: MutationTarget {
             guard CRC32C.checksum(bytes) % 8 == 0 else { return read }
             // What only looks, and what goes on writing, come to the same.
             let isSound = try Verify.run(directory, disk: disk).findings.allSatisfy { finding in
-                !finding.isDamage || finding.what.contains("are committed, but the log ends at")
+                !finding.isDamage || finding.what.contains("are committed, but the WAL ends at")
             }
             let opened = self.verdict(
                 bytes, specimen, Result { try WriteAheadLog.open(directory, after: WALSnapshot(), disk: disk).1 })

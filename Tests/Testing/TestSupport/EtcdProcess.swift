@@ -99,7 +99,7 @@ public final class EtcdProcess: Sendable {
     public func waitUntilHealthy(within limit: Duration = hangTimeout) async throws {
         try await poll(within: limit, "\(self.name) is healthy; its log:\n\(self.log)") {
             if let status = self.child.withLock({ $0?.status }) {
-                throw TestSupportError("\(self.name) ended with \(status); its log:\n\(self.log)")
+                throw TestSupportError("\(self.name) exited with \(status); its log:\n\(self.log)")
             }
             return Loopback.get("/health", port: self.clientPort) == 200 ? () : nil
         }

@@ -114,7 +114,8 @@ extension Timeline {
         } else if let lost = path.segments.last(where: { $0.lacksTimes && $0.times.map { $0.lowerBound <= time } ?? true }) {
             path.gap = Gap(
                 cause: .lostTimes, after: lost.after,
-                message: "time marks of \(lost.path) are damaged or missing, so its entries can be restored by revision only")
+                message: "the timestamps of \(lost.path) are damaged or missing, so its entries can be restored only by "
+                    + "revision")
         } else if path.gap?.cause == .damagedSnapshot {
             let skipped = self.damagedSnapshots.last { $0.contents.raftIndex > path.lastEntry && self.time(of: $0) <= time }
             path.gap = skipped.map { self.gap(of: $0, after: path.lastEntry) }

@@ -119,7 +119,7 @@ public struct DirectoryFiles: BackupFiles {
         switch condition {
         case .always: break
         case .absent:
-            guard present == nil else { throw BackupError(.conflict, "\(path): is there already") }
+            guard present == nil else { throw BackupError(.conflict, "\(path): already exists") }
         case .unchanged(let tag):
             guard present?.tag == tag else { throw BackupError(.conflict, "\(path): was changed by another writer") }
         }
@@ -135,7 +135,7 @@ public struct DirectoryFiles: BackupFiles {
         let mine = self.held.take(path)
         guard mine == nil || condition != .absent else {
             mine.map { self.held.keep($0.file, $0.bytes, at: path) }
-            throw BackupError(.conflict, "\(path): is there already")
+            throw BackupError(.conflict, "\(path): already exists")
         }
         guard let file = try self.file(of: mine, path, attempts: 20) else {
             throw BackupError(.conflict, "\(path): is being written by another writer")
@@ -396,7 +396,7 @@ private final class DirectoryUpload: BackupUpload {
             try file.sync()
             return try self.files.disk.stat(path) == nil
         }
-        guard isFree else { throw BackupError(.conflict, "\(path): is there already") }
+        guard isFree else { throw BackupError(.conflict, "\(path): already exists") }
         try self.files.reporting { () throws(DiskError) in try self.files.disk.rename(self.partial, to: path) }
         do throws(BackupError) {
             let written = try self.files.reporting { () throws(DiskError) in

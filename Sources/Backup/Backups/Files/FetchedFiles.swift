@@ -273,7 +273,7 @@ final class ScratchBlocks: Sendable {
         do throws(DiskError) { return try work() } catch {
             throw DiskError(
                 operation: "read", path: path, code: error.code,
-                reason: "what is fetched cannot be kept in \(self.directory): \(error.operation): \(error.reason)")
+                reason: "downloads cannot be stored in \(self.directory): \(error.operation): \(error.reason)")
         }
     }
 }

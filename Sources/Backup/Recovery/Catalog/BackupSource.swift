@@ -139,7 +139,7 @@ public struct BackupSource: Sendable, Hashable {
                 sizeBytes: database.imageSize, sha256: "", contents: contents, previous: "")
         } catch {
             guard !error.isStoreAway else { throw error }
-            self.notes.append("\(error); it has no manifest either, and is left out")
+            self.notes.append("\(error); it has no manifest either, and is skipped")
             self.firstError = self.firstError ?? error
             return nil
         }

@@ -47,8 +47,8 @@ struct CatalogRestore {
         guard source.clusterNames.count < 2 || source.currentClusterID != nil else {
             throw RecoveryError(
                 .refused, "",
-                "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name one of their "
-                    + "snapshots, or with restore-files and rehearse add --cluster NAME")
+                "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
+                    + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
         var request = request
         (request.sources, request.backups) = (others, nil)
@@ -66,7 +66,7 @@ struct CatalogRestore {
     }
 
     private static func leftOut(_ snapshot: SnapshotManifest) -> String {
-        "\((try? snapshot.path) ?? snapshot.uri) is of another cluster, and left out"
+        "\((try? snapshot.path) ?? snapshot.uri) belongs to another cluster, and is skipped"
     }
 
     /// - Parameter findDeletion: Returns the revision that deleted the key of a request last.
@@ -160,12 +160,12 @@ struct CatalogRestore {
             let range = timeline.ranges.last(where: { $0.last > max(path.lastEntry, $0.after) })
         else { return nil }
         let until = range.segments.compactMap { $0.times?.upperBound }.max().map { ", up to \($0)," } ?? ""
-        return "the WAL archive has later entries\(until) which are left out"
+        return "the WAL archive has later entries\(until) that are not restored"
     }
 
     private func notes(along path: RecoveryPath) -> [String] {
         var notes = self.source.notes
-        notes += self.reader.unreadableRoots.map { "an archive could not be read, so only other copies were used: \($0)" }
+        notes += self.reader.unreadableRoots.map { "a WAL archive could not be read, so only other copies were used: \($0)" }
         let timelines = self.reader.catalog.timelines
         for (place, timeline) in timelines.enumerated() {
             if timeline.clusterID == path.clusterID {
@@ -177,7 +177,7 @@ struct CatalogRestore {
                 }
                 guard self.request.target == .latest, self.source.currentClusterID != path.clusterID else { continue }
                 notes += timelines[(place + 1)...].filter(\.snapshots.isEmpty).map {
-                    "the later cluster \($0.clusterID) has no usable snapshot: what was written to it is lost"
+                    "the later cluster \($0.clusterID) has no usable snapshot, so what was written to it is lost"
                 }
             } else {
                 notes += timeline.snapshots.filter { !$0.hasManifest }.map(Self.leftOut)
@@ -199,14 +199,14 @@ struct CatalogRestore {
         if case .revision(let revision) = target {
             let lowest = snapshots.map { max($0.contents.compactRevision, 1) }.min() ?? 1
             return RecoveryError(
-                .unreachable, "", "revision \(revision) was compacted: the oldest that can be reached is \(lowest)")
+                .unreachable, "", "revision \(revision) was compacted: the oldest restorable revision is \(lowest)")
         }
         let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound) to \($0.upperBound)" }
         let offered =
             windows.isEmpty
-            ? "the oldest snapshot is of \(oldest.labels.takenAt)"
+            ? "the oldest snapshot is from \(oldest.labels.takenAt)"
             : "the recovery window is \(windows.joined(separator: ", and "))"
-        return RecoveryError(.unreachable, "", "no backup leads to \(target); \(offered)")
+        return RecoveryError(.unreachable, "", "no backup can restore \(target); \(offered)")
     }
 }
 

@@ -41,7 +41,7 @@ public struct StoreVerification: Sendable {
             if let damage = segment.damage {
                 self.problems.append("\(segment.path): \(damage.reason)")
             } else if segment.lacksTimes {
-                self.problems.append("\(segment.path): its time marks are damaged or missing")
+                self.problems.append("\(segment.path): its timestamps are damaged or missing")
             }
         }
         for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader.inventory.disk, progress) }

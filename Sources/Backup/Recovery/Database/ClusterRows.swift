@@ -101,7 +101,7 @@ struct ClusterRows {
             // The role of root has all rights, and need not be there.
             for role in user.roles where !roles.contains(role) && role != "root" {
                 let name = String(decoding: user.name, as: UTF8.self)
-                findings.add(self.file, at: offset, "user \(name) has role \(role), which is not there")
+                findings.add(self.file, at: offset, "user \(name) has role \(role), which does not exist")
             }
         }
     }
@@ -109,7 +109,7 @@ struct ClusterRows {
     private func member(_ entry: BoltEntry) throws(BoltError) -> MemberRecord {
         let name = String(decoding: entry.key, as: UTF8.self)
         guard let member = MemberRecord(json: Array(entry.value)), hexadecimal(member.id) == name else {
-            throw self.error(entry, "member \(name) is not described by JSON with its id")
+            throw self.error(entry, "member \(name) is not described by JSON with its ID")
         }
         return member
     }
@@ -117,7 +117,7 @@ struct ClusterRows {
     private func removedMember(_ entry: BoltEntry) throws(BoltError) -> UInt64 {
         let name = String(decoding: entry.key, as: UTF8.self)
         guard let id = UInt64(name, radix: 16), entry.value.elementsEqual("removed".utf8) else {
-            throw self.error(entry, "\(name) is not the id of a removed member")
+            throw self.error(entry, "\(name) is not the ID of a removed member")
         }
         return id
     }
@@ -126,7 +126,7 @@ struct ClusterRows {
         let lease = try self.message(LeaseRecord.self, entry.value, at: entry.valueOffset)
         let id = entry.key.reduce(0 as UInt64) { $0 << 8 | UInt64($1) }
         guard entry.key.count == 8, UInt64(bitPattern: lease.id) == id else {
-            throw self.error(entry, "lease \(hexadecimal(id)) has another id in its row")
+            throw self.error(entry, "lease \(hexadecimal(id)) has another ID in its row")
         }
         guard lease.ttl > 0, lease.remainingTTL >= 0, lease.remainingTTL <= lease.ttl else {
             throw self.error(
@@ -141,7 +141,7 @@ struct ClusterRows {
         do throws(WireError) {
             return try Message(decoding: bytes)
         } catch {
-            throw BoltError(file: self.file, offset: offset, what: "this row is no \(type): \(error)")
+            throw BoltError(file: self.file, offset: offset, what: "this row is not a \(type): \(error)")
         }
     }
 

@@ -101,7 +101,7 @@ struct DatabaseSurvey {
         facts.isCompacting = !meta.isCompacted
         for name in ["key", "members"] where try database.root.bucket(name) == nil {
             self.findings.add(
-                self.source.path, at: 0, "there is no bucket \"\(name)\": this is not a database of etcd")
+                self.source.path, at: 0, "there is no bucket \"\(name)\": this is not an etcd database")
         }
         self.checkNames(database.root)
         let leases = self.leases(database)

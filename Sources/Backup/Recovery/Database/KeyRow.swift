@@ -76,7 +76,7 @@ struct KeyRow {
     func contradiction(after previous: KeyTable.Latest?) -> String? {
         let main = self.revision.main
         guard let previous, !previous.isTombstone else {
-            if self.revision.isTombstone { return "revision \(main) deletes a key that was not there" }
+            if self.revision.isTombstone { return "revision \(main) deletes a key that did not exist" }
             return self.version == 1 ? nil : "revision \(main) is version \(self.version) of a key whose earlier ones are gone"
         }
         if self.revision.isTombstone { return nil }

@@ -61,14 +61,14 @@ extension DatabaseFacts {
     mutating func correctMembers(_ logged: (V2Membership) -> V2Membership?) {
         // Before 3.5 the rows may be ahead of the index: it counts no changes of members.
         guard self.confState != nil else { return }
-        let (rows, cause) = (self.membership, "as etcd 3.5.1 to 3.5.19 leave them")
+        let (rows, cause) = (self.membership, "as etcd 3.5.1 to 3.5.19 can leave them")
         if let current = logged(rows) {
             self.members = current.members.map(MemberRecord.init)
             self.removedMembers = current.removed
             let changed = current.differences(from: rows)
             guard !changed.isEmpty else { return }
             let names = changed.map { hexadecimal($0) }.joined(separator: ", ")
-            self.note("the rows of members are behind the log, \(cause): \(names) are shown as the log has them")
+            self.note("the member rows are behind the WAL, \(cause): \(names) are shown as the WAL has them")
             return
         }
         let voters = Set(self.confState?.voters ?? [])
@@ -77,8 +77,9 @@ extension DatabaseFacts {
         for place in promoted { self.members[place].isLearner = false }
         let names = promoted.map { hexadecimal(self.members[$0].id) }.joined(separator: ", ")
         self.note(
-            "the rows of members are old, \(cause): \(names) are learners there, but voters in confState, which decides. Names "
-                + "and URLs may be old too: only the member's .snap files and log tell")
+            "the member rows are outdated, \(cause): \(names) are learners there, but voters in confState, which "
+                + "takes precedence. Names and URLs may be outdated too; only the member's .snap files and WAL have the "
+                + "current ones")
     }
 
     private mutating func note(_ what: String) {

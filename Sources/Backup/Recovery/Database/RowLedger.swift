@@ -88,7 +88,7 @@ struct RowLedger {
         let (main, sub) = (row.revision.main, row.revision.sub)
         defer { self.previous = row.revision }
         if let previous, previous.main == main, previous.sub == sub {
-            return findings.add(self.file, at: row.offset, "change \(sub) of revision \(main) is there twice")
+            return findings.add(self.file, at: row.offset, "change \(sub) of revision \(main) occurs twice")
         }
         // A restore that moves revisions on leaves some out.
         guard main > self.meta.compactRevision, !row.isBump else { return }

@@ -92,7 +92,8 @@ struct OpenedPoint {
         try RecoveryError.onDisk { () throws(DiskError) in try disk.makeDirectory(scratch) }
         let made = try Materialize(evidence: evidence, plan: plan, disk: disk, progress: progress).run(to: "\(scratch)/db")
         if let wanted = point.revision, made.revision < wanted {
-            throw RecoveryError(.unreachable, point.path, "revision \(wanted) is not reached: it ends at \(made.revision)")
+            throw RecoveryError(
+                .unreachable, point.path, "revision \(wanted) is not available: the source ends at \(made.revision)")
         }
         self.file = made.file
         self.revision = point.revision ?? made.revision
@@ -165,7 +166,7 @@ struct OpenedPoint {
             guard let bucket = try database.root.bucket("key") else { return }
             for (place, row) in rows.enumerated() {
                 guard let entry = try bucket.entry(row), let value = try? KeyValue(decoding: entry.value) else {
-                    throw BoltError(file: self.file.path, offset: 0, what: "a row was there a moment ago, and is not now")
+                    throw BoltError(file: self.file.path, offset: 0, what: "a row disappeared while the database was read")
                 }
                 try body(place, value)
             }

@@ -78,14 +78,15 @@ public struct Undeletion: Sendable {
         case .latest, .time: return nil
         case .revision(let wanted):
             guard wanted <= now.revision else {
-                throw RecoveryError(.unreachable, "", "revision \(wanted) is not reached: the cluster is at \(now.revision)")
+                throw RecoveryError(
+                    .unreachable, "", "revision \(wanted) does not exist yet: the cluster is at \(now.revision)")
             }
             revision = wanted
         case .beforeDelete(let text):
             let key = KeyText.bytes(text)
             guard let deleted = try now.keys(in: KeyRange(key: key), progress: progress).deleted[key] else { return nil }
             revision = deleted - 1
-            reasons = ["\(KeyText.printable(key)) was deleted last by revision \(deleted)"]
+            reasons = ["\(KeyText.printable(key)) was last deleted by revision \(deleted)"]
         }
         guard let old = try now.earlier(revision) else { return nil }
         return try Undeletion(question, from: old, to: now, reasons, progress: progress)

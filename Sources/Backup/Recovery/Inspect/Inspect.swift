@@ -32,7 +32,7 @@ public enum Inspect {
     ) throws(RecoveryError) {
         let source = try RecoverySource.open(path, disk: disk)
         guard let log = source.log else {
-            throw RecoveryError(.notFound, path, "a \(source.kind.rawValue) holds no log entries; give a data directory")
+            throw RecoveryError(.notFound, path, "a \(source.kind.rawValue) holds no WAL entries; give a data directory")
         }
         var goesOn = true
         var last: UInt64 = 0

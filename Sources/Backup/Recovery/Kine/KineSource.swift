@@ -32,7 +32,7 @@ public struct KineSource {
         guard let found else { return nil }
         guard request.sources.count == 1 else {
             throw RecoveryError(
-                .refused, found, "this is kine's table, which no other source can continue: name it alone, or leave it out")
+                .refused, found, "this is a kine database, which cannot be combined with other sources")
         }
         self.path = found
         self.disk = disk

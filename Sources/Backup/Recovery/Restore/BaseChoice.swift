@@ -57,7 +57,8 @@ public enum BaseChoice {
             guard let entries else { return .replay(from: base) }
             let index = databases[base].index
             guard entries.lowerBound > index + 1 else { return .replay(from: base) }
-            return .unreachable("the log begins at entry \(entries.lowerBound), after the newest database, at entry \(index)")
+            return .unreachable(
+                "the WAL starts at entry \(entries.lowerBound), after the newest database, which is at entry \(index)")
         case .revision(let revision):
             let before = ours.filter { databases[$0].revision <= revision && self.joins(databases[$0], entries) }
             if let base = newest(before) {
@@ -72,7 +73,7 @@ public enum BaseChoice {
             let before = ours.filter { databases[$0].index <= index && self.joins(databases[$0], entries) }
             if let base = newest(before) { return .replay(from: base) }
             if let entries, entries.lowerBound == 1 { return .replay(from: nil) }
-            return .unreachable("no database is at entry \(index) or before, and the log does not begin at its first entry")
+            return .unreachable("no database is at or before entry \(index), and the WAL does not start at the first entry")
         }
     }
 
@@ -88,17 +89,17 @@ public enum BaseChoice {
     }
 
     private static func nothing(_ databases: [Candidate], _ entries: ClosedRange<UInt64>?) -> String {
-        guard databases.isEmpty else { return "no database shares the log's history: their entries have other terms" }
-        guard let entries else { return "there is neither a database nor a log entry to begin with" }
-        return "there is no database, and the log begins at entry \(entries.lowerBound), not at its first"
+        guard databases.isEmpty else { return "no database shares the WAL's history: their entries have other terms" }
+        guard let entries else { return "there is neither a database nor a WAL entry to start from" }
+        return "there is no database, and the WAL starts at entry \(entries.lowerBound), not at the first entry"
     }
 
     private static func range(_ databases: [Candidate], _ ours: [Int], _ revision: Int64) -> String {
         let highest = ours.map { databases[$0].revision }.max() ?? 0
         let lowest = ours.map { databases[$0].compactRevision }.filter { $0 > revision }.min()
         if let lowest {
-            return "revision \(revision) was compacted: the oldest that can be reached is \(lowest)"
+            return "revision \(revision) was compacted: the oldest restorable revision is \(lowest)"
         }
-        return "revision \(revision) is not reached: the sources end at \(highest)"
+        return "revision \(revision) is not available: the sources end at \(highest)"
     }
 }

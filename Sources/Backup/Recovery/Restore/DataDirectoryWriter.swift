@@ -25,7 +25,7 @@ struct DataDirectoryWriter {
             return try disk.list(path).isEmpty
         }
         guard isFree else {
-            throw RecoveryError(.refused, path, "there is something here already; name a directory that is absent or empty")
+            throw RecoveryError(.refused, path, "this path is not empty; give a directory that is empty or does not exist")
         }
     }
 
@@ -44,7 +44,7 @@ struct DataDirectoryWriter {
             // Durable before anything else is there, so that what a crash leaves can be told from what someone put there.
             try self.disk.makeDirectory(self.temporary)
             let file = try self.disk.open("\(self.temporary)/\(Self.marker)", .create)
-            try file.write(Array("A restore into \(self.path) is under way here, or was interrupted.\n".utf8), at: 0)
+            try file.write(Array("A restore into \(self.path) is in progress here, or was interrupted.\n".utf8), at: 0)
             try file.sync()
             try file.close()
             try self.disk.syncDirectory(self.temporary)
@@ -93,7 +93,7 @@ struct DataDirectoryWriter {
                 let bytes = try from.read(at: offset, count: Int(min(1 << 20, source.imageSize - offset)))
                 guard !bytes.isEmpty else {
                     throw DiskError(
-                        operation: "read", path: source.path, code: 5, reason: "the file was cut short while it was read")
+                        operation: "read", path: source.path, code: 5, reason: "the file was truncated while it was read")
                 }
                 try to.write(bytes, at: offset)
                 offset += Int64(bytes.count)

@@ -49,7 +49,7 @@ struct DatabaseSummary {
     /// The last row's, found by halving.
     private static func lastRevision(_ database: BoltFile) throws(BoltError) -> Int64 {
         guard let bucket = try database.root.bucket("key") else {
-            throw BoltError(file: database.path, offset: 0, what: "there is no bucket \"key\": this is not a database of etcd")
+            throw BoltError(file: database.path, offset: 0, what: "there is no bucket \"key\": this is not an etcd database")
         }
         var cursor = bucket.cursor()
         guard try cursor.seek([]) != nil else { return 0 }

@@ -38,7 +38,7 @@ struct DeletionSearch {
             return found
         }
         throw RecoveryError(
-            .unreachable, "", "no deletion of \(KeyText.printable(key)) is in the history that the sources keep")
+            .unreachable, "", "the sources' history has no deletion of \(KeyText.printable(key))")
     }
 
     /// Whether entries of a stretch of the log may delete the key.

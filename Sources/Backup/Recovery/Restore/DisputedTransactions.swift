@@ -32,7 +32,7 @@ final class DisputedTransactions {
     var notes: [String] {
         self.decided.sorted { $0.key < $1.key }.map { outcome, entries in
             let list = entries.prefix(5).map { "\($0)" }.joined(separator: ", ") + (entries.count > 5 ? ", …" : "")
-            return "transactions that only older etcd releases accept were \(outcome) (entries: \(list))"
+            return "transactions that only older etcd versions accept were \(outcome) (entries: \(list))"
         }
     }
 
@@ -50,14 +50,15 @@ final class DisputedTransactions {
         guard let isCarriedOut = byDatabase ?? byRelease else {
             throw RecoveryError(
                 .refused, "",
-                "entry \(index) is a transaction that older etcd releases carry out and newer ones reject, and the sources do "
-                    + "not show which happened. Add a later snapshot or a member's data directory; or restore up to revision "
-                    + "\(store.revision); or name the members' release: quorate restore-files --source-version 3.5.30")
+                "entry \(index) is a transaction that older etcd versions apply and newer ones reject, and the "
+                    + "sources do not show which happened. Add a later snapshot or a member's data directory; or restore "
+                    + "up to revision \(store.revision); or give the members' version: quorate restore-files "
+                    + "--source-version 3.5.30")
         }
         let basis =
             byDatabase != nil
             ? "as a later database shows" : "as by etcd \(Set(self.releases).sorted().joined(separator: " and "))"
-        self.decided["\(isCarriedOut ? "carried out" : "rejected"), \(basis)", default: []].append(index)
+        self.decided["\(isCarriedOut ? "applied" : "rejected"), \(basis)", default: []].append(index)
         return !isCarriedOut
     }
 

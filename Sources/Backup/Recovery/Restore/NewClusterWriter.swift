@@ -95,7 +95,7 @@ struct NewClusterWriter {
         let newest = [agreed, stored].compactMap(\.self).max()
         guard let release else {
             if let newest, newest >= .first36 {
-                notes.append("the data is of etcd \(newest), and older releases refuse it, unless --etcd-version names theirs")
+                notes.append("the data is from etcd \(newest); older versions refuse it unless --etcd-version names them")
             }
             return notes
         }
@@ -105,7 +105,7 @@ struct NewClusterWriter {
         } else if let stored, stored > release {
             try transaction.put(storageKey, release.row, in: meta)
         }
-        if let newest, newest > release { notes.append("the data was of etcd \(newest), and is now of \(release)") }
+        if let newest, newest > release { notes.append("the data was converted from etcd \(newest) to \(release)") }
         return notes
     }
 
@@ -155,9 +155,9 @@ struct Rewind {
             try database.close()
             return missing
         }
-        for lease in missing.brought { note("lease \(lease) had ended by then, and is brought back with its whole TTL") }
+        for lease in missing.brought { note("lease \(lease) had expired by then, and is restored with its full TTL") }
         for lease in missing.unknown {
-            note("lease \(lease) had ended, and its TTL is not known: it is brought back, and never ends")
+            note("lease \(lease) had expired, and its TTL is unknown: it is restored, and never expires")
         }
     }
 

@@ -77,7 +77,7 @@ public enum Restore {
         if case .beforeDelete(let text) = request.target,
             let deleted = try self.deletion(evidence, plan, writer, disk, progress)
         {
-            plan.mean("\(KeyText.printable(KeyText.bytes(text))) was deleted last by revision \(deleted)")
+            plan.mean("\(KeyText.printable(KeyText.bytes(text))) was last deleted by revision \(deleted)")
             try plan.choose(.revision(deleted - 1), evidence)
         }
         try writer.begin()

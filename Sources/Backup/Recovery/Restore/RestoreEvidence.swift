@@ -144,9 +144,9 @@ struct RestoreEvidence {
         }
         throw RecoveryError(
             .refused, source.path,
-            "this member's log is not here, and only the log has the latest writes. Name the directory that etcd had "
-                + "as --wal-dir too: --from \(source.path) --from WAL_DIR. To do without it, name the database alone: "
-                + "--from \(source.database?.path ?? "\(source.path)/member/snap/db")")
+            "this member's WAL is not here, and only the WAL has the latest writes. Add the directory that etcd "
+                + "had as --wal-dir: --from \(source.path) --from WAL_DIR. To restore without it, give only the "
+                + "database: --from \(source.database?.path ?? "\(source.path)/member/snap/db")")
     }
 
     var candidates: [LogChoice.Candidate] {
@@ -162,7 +162,8 @@ struct RestoreEvidence {
         for other in self.clusters where other.id != first.id {
             throw RecoveryError(
                 .refused, "",
-                "\(first.path) is of cluster \(hexadecimal(first.id)), \(other.path) of \(hexadecimal(other.id))\(remedy)")
+                "\(first.path) belongs to cluster \(hexadecimal(first.id)), and \(other.path) to "
+                    + "\(hexadecimal(other.id))\(remedy)")
         }
         let (logged, all) = (self.loggedMembers(), self.knownMembers())
         for database in self.databases where !database.members.isEmpty {
@@ -174,7 +175,8 @@ struct RestoreEvidence {
             let members = database.members.map { hexadecimal($0) }.joined(separator: ", ")
             throw RecoveryError(
                 .refused, database.file.path,
-                "its members, \(members), are none of cluster \(hexadecimal(first.id)), of which \(first.path) is\(remedy)")
+                "its members, \(members), are not members of cluster \(hexadecimal(first.id)), to which "
+                    + "\(first.path) belongs\(remedy)")
         }
     }
 

@@ -38,7 +38,7 @@ struct RestorePlan {
             try self.checkDamage(evidence)
             try self.choose(.latest, evidence)
         case .revision(let revision):
-            guard revision >= 1 else { throw RecoveryError(.unreachable, "", "a store begins at revision 1") }
+            guard revision >= 1 else { throw RecoveryError(.unreachable, "", "revisions start at 1") }
             try self.choose(.revision(revision), evidence)
         case .time(let time): try self.choose(time, evidence)
         case .beforeDelete: break
@@ -58,11 +58,11 @@ struct RestorePlan {
         let others = self.candidates.indices.filter { $0 != log.log }
         let (term, last) = (self.candidates[log.log].lastTerm, self.candidates[log.log].last)
         if others.isEmpty {
-            self.choices.append("the log is that of \(chosen.facts.directory): it ends at entry \(last) of term \(term)")
+            self.choices.append("the WAL of \(chosen.facts.directory) is used: it ends at entry \(last) of term \(term)")
         } else {
             self.choices.append(
-                "of \(self.candidates.count) logs, that of \(chosen.facts.directory) is used: it reaches furthest, to entry "
-                    + "\(last) of term \(term)"
+                "of \(self.candidates.count) WALs, that of \(chosen.facts.directory) is used: it reaches furthest, "
+                    + "to entry \(last) of term \(term)"
             )
         }
         for other in others {
@@ -121,19 +121,19 @@ struct RestorePlan {
             if let finding = evidence.unreadable.first {
                 throw RecoveryError(
                     .damaged, finding.file, at: finding.offset,
-                    "\(finding.what); the log is complete from its first entry: give the directory of *.wal alone")
+                    "\(finding.what); the WAL is complete from its first entry, so give only the directory of *.wal files")
             }
-            self.choices.append("it begins with an empty store: the log is complete from its first entry")
+            self.choices.append("it starts from an empty store: the WAL is complete from its first entry")
         case .replay(let index?):
             let database = evidence.databases[index]
             self.choices.append(
-                "it begins with \(database.file.path), at revision \(database.revision), entry \(database.index): the newest "
-                    + "database at or before the target")
+                "it starts from \(database.file.path), at revision \(database.revision), entry \(database.index): "
+                    + "the newest database at or before the target")
         case .rewind(let index):
             let database = evidence.databases[index]
             self.choices.append(
-                "it begins with \(database.file.path), at revision \(database.revision), and takes back what is after the "
-                    + "target: there is no earlier database that the log goes on from")
+                "it starts from \(database.file.path), at revision \(database.revision), and rolls back to the "
+                    + "target: the WAL does not continue from any earlier database")
         }
     }
 
@@ -145,13 +145,13 @@ struct RestorePlan {
             }
             throw RecoveryError(
                 .refused, "",
-                "nothing is proven to be at \(time) or before: the earliest proof is of \(earliest.time), from "
-                    + "\(earliest.evidence); name a later time, a revision, or an archive that has time marks")
+                "no entry is known to have been written by \(time): the earliest timestamp is \(earliest.time), "
+                    + "from \(earliest.evidence); give a later time, a revision, or a WAL archive with timestamps")
         }
         self.time = choice
         self.mean(
-            "entry \(choice.index) is the last that is proven to be at \(time) or before: \(choice.bound.evidence), "
-                + "\(choice.bound.time)")
+            "entry \(choice.index) is the last one known to have been written by \(time): "
+                + "\(choice.bound.evidence), \(choice.bound.time)")
         try self.choose(.index(choice.index), evidence)
     }
 
@@ -161,7 +161,8 @@ struct RestorePlan {
         if let path = self.request.chosen?.path, let snapshot = path.snapshot, let time = path.snapshotTime,
             evidence.cataloged.contains(0)
         {
-            let what = time == snapshot.labels.takenAt ? "the snapshot \(snapshot.name) was taken" : "the archive saw it"
+            let what =
+                time == snapshot.labels.takenAt ? "the snapshot \(snapshot.name) was taken" : "the WAL archive recorded it"
             bounds.append(.init(index: snapshot.contents.raftIndex, time: time, evidence: what))
         }
         for log in evidence.logs where !evidence.cataloged.contains(log.source) {
@@ -189,7 +190,8 @@ struct RestorePlan {
         // Marks of entries that are lost say nothing about what is restored.
         let last = max(self.entries?.upperBound ?? 0, evidence.databases.map(\.index).max() ?? 0)
         for mark in self.request.timeMarks + evidence.marks.filter({ $0.index <= last }) {
-            bounds.append(.init(index: mark.index, time: mark.time, evidence: "the archive saw it", isRepeatable: true))
+            bounds.append(
+                .init(index: mark.index, time: mark.time, evidence: "the WAL archive recorded it", isRepeatable: true))
         }
         return bounds
     }

@@ -33,14 +33,16 @@ public struct RestoreReport: Sendable, Hashable {
         public var sentences: [String] {
             let start = self.notBefore.map { "between \($0), when the member that proposed it had started, and" }
             var lines = ["\(start ?? "by") \(self.notAfter), when \(self.evidence)"]
-            if let quietUntil { lines.append("nothing followed it until \(quietUntil), as the archive saw") }
+            if let quietUntil { lines.append("nothing was written after it until \(quietUntil), according to the WAL archive") }
             let undecided: String? =
                 switch self.undecided {
                 case 0: nil
-                case 1: "1 later entry is left out, though it may have been in time"
-                default: "\(self.undecided) later entries are left out, though some may have been in time"
+                case 1: "1 later entry is not restored, although it may have been written before the target"
+                default:
+                    "\(self.undecided) later entries are not restored, although some may have been written before "
+                        + "the target"
                 }
-            let next = self.nextAt.flatMap { time in self.nextEvidence.map { "the next proof is of \(time): \($0)" } }
+            let next = self.nextAt.flatMap { time in self.nextEvidence.map { "the next timestamp is \(time): \($0)" } }
             let rest = [undecided, next].compactMap(\.self)
             return lines + (rest.isEmpty ? [] : [rest.joined(separator: "; ")])
         }
@@ -102,7 +104,7 @@ public struct RestoreReport: Sendable, Hashable {
         var unsure: [String] = []
         if let unconfirmed {
             let range = "\(unconfirmed.lowerBound) to \(unconfirmed.upperBound)"
-            unsure = ["Entries \(range) are kept, though nothing proves that they were committed."]
+            unsure = ["Entries \(range) are kept, although they are not known to have been committed."]
         }
         return RestoredData(
             revision: self.revision, startRevision: self.startRevision, sources: parts + unsure + self.losses + self.notes)

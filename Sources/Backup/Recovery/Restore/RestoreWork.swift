@@ -35,7 +35,7 @@ struct RestoreWork {
         let identity = ClusterIdentity(self.request.cluster)
         try self.becomeNewCluster(identity, hash)
         if self.report.isAuthEnabled {
-            self.report.notes.append("authentication is enabled in it: users and passwords are as they were then")
+            self.report.notes.append("authentication is enabled in it: users and passwords are restored too")
         }
         try self.writer.writeLog(identity)
         self.report.choices = self.plan.choices
@@ -107,14 +107,14 @@ struct RestoreWork {
         if self.request.skipsHashCheck {
             file.hasHash = false
         } else if !file.hasHash, self.evidence.sources[database.source].kind == .database {
-            self.report.notes.append("\(file.path) has no hash of its own; its pages and rows were checked")
+            self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
         }
         let facts = try DatabaseSurvey.run(file, disk: self.disk, progress: self.progress)
         if let damage = facts.findings.first(where: \.isDamage) {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
         }
         if !self.request.skipsHashCheck, let damage = try self.disagreement(facts, file) {
-            let remedy = "; give an older snapshot, or only the wal of a data directory; --skip-hash-check takes it as it is"
+            let remedy = "; give an older snapshot, or only the WAL of a data directory; --skip-hash-check uses it anyway"
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what + remedy)
         }
         try self.writer.copy(file, progress: self.progress)
@@ -179,7 +179,7 @@ struct RestoreWork {
         self.lastWrite = 0
         guard case .rewind(let index) = self.plan.base else {
             guard case .replay(let index?) = self.plan.base else {
-                throw RecoveryError(.unreachable, "", "revision \(revision) is not reached by any source")
+                throw RecoveryError(.unreachable, "", "no source reaches revision \(revision)")
             }
             return try self.copy(self.evidence.databases[index]).hashKV
         }
@@ -203,14 +203,14 @@ struct RestoreWork {
             let unconfirmed = known + 1...outcome.index
             self.report.unconfirmed = unconfirmed
             self.report.notes.append(
-                "entries \(unconfirmed.lowerBound) to \(unconfirmed.upperBound) are kept, though nothing proves that they were "
-                    + "committed: a client may have been told of them")
+                "entries \(unconfirmed.lowerBound) to \(unconfirmed.upperBound) are kept, although they are not "
+                    + "known to have been committed: a client may have been told that they were")
         }
         if self.report.index < last {
             let leftOut = self.report.index + 1...last
             self.report.leftOut = leftOut
             self.report.losses.append(
-                "entries \(leftOut.lowerBound) to \(leftOut.upperBound) are after the target, and left out")
+                "entries \(leftOut.lowerBound) to \(leftOut.upperBound) are after the target, and are not restored")
         }
     }
 
@@ -240,7 +240,10 @@ struct RestoreWork {
         let facts = try self.copy(database)
         guard case .revision(let revision) = self.plan.goal, facts.revision > revision else { return facts.hashKV }
         self.report.revision = revision
-        self.report.losses.append("revisions \(revision + 1) to \(facts.revision) are after the target, and left out")
+        self.report.losses.append(
+            revision + 1 == facts.revision
+                ? "revision \(facts.revision) is after the target, and is not restored"
+                : "revisions \(revision + 1) to \(facts.revision) are after the target, and are not restored")
         self.report.notes.append(
             "users, roles and alarms are those of revision \(facts.revision): a database keeps no history of them")
         try Rewind(path: self.writer.database, disk: self.disk).run(to: revision, leases: self.grants()) { note in
@@ -274,7 +277,7 @@ struct RestoreWork {
         guard hash == nil else { return }
         let facts = try DatabaseSurvey.run(self.made(), disk: self.disk, progress: self.progress)
         if let damage = facts.findings.first(where: \.isDamage) {
-            throw RecoveryError(.damaged, damage.file, at: damage.offset, "what was restored is not sound: \(damage.what)")
+            throw RecoveryError(.damaged, damage.file, at: damage.offset, "the restored data is damaged: \(damage.what)")
         }
         self.report.hashKV = facts.hashKV
         self.report.revision = facts.revision
@@ -316,14 +319,15 @@ struct RestoreWork {
     }
 
     private static func reason(_ request: RevisionBump.Request, _ evidence: RevisionBump.Evidence) -> String {
-        guard case .fromEvidence = request else { return "as was asked for" }
+        guard case .fromEvidence = request else { return "as requested" }
         let margin = evidence.hasMajority ? RevisionBump.marginWithMajority : RevisionBump.marginWithoutMajority
         let why =
             evidence.hasMajority
-            ? "a majority's logs are here, so no other write was acknowledged"
-            : "members whose logs are not here may have acknowledged more"
+            ? "the WALs of a majority are here, so no other write was acknowledged"
+            : "members whose WALs are not here may have acknowledged more"
         return
-            "the highest revision seen is \(max(evidence.restored, evidence.highestSeen)), \(evidence.entriesAfter) entries "
-            + "left out may each have made one more, and \(margin) are added: \(why)"
+            "the highest revision seen is \(max(evidence.restored, evidence.highestSeen)), "
+            + "\(evidence.entriesAfter) entries that were not restored may each have added one, and a margin of "
+            + "\(margin) is added: \(why)"
     }
 }

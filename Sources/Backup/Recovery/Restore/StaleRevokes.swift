@@ -35,7 +35,7 @@ final class StaleRevokes {
         self.notes.append(
             "entry \(index) revokes lease \(hexadecimal(UInt64(bitPattern: lease))) as a root whose view of users was out of "
                 + "date, which etcd refuses before 3.4.27 and 3.5.10; taken as "
-                + (proof.map { "refused: \($0)" } ?? "carried out: nothing shows the lease afterwards"))
+                + (proof.map { "refused: \($0)" } ?? "applied: nothing refers to the lease afterwards"))
         return proof != nil
     }
 

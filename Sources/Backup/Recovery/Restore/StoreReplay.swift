@@ -53,8 +53,8 @@ final class StoreReplay: Replayer {
         if error == .unknownRequest {
             throw RecoveryError(
                 .refused, self.path,
-                "entry \(entry.index) holds a request that this release does not know; restore to a point before it, or with a "
-                    + "newer release")
+                "entry \(entry.index) holds a request that this version does not support; restore to a point "
+                    + "before it, or use a newer version")
         }
     }
 

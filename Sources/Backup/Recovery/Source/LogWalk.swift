@@ -95,7 +95,7 @@ struct LogWalk {
         if stop < self.facts.segments.count {
             let (last, next) = (self.facts.segments[stop - 1], self.facts.segments[stop])
             let finding = Finding(
-                last.path, at: last.usedBytes, "the log goes on in \(next.name): segments between are missing")
+                last.path, at: last.usedBytes, "the WAL continues in \(next.name): the segments in between are missing")
             self.findings.add(finding)
             self.endStretch(finding)
         } else if let end = cursor.end {
@@ -126,7 +126,7 @@ struct LogWalk {
         case .metadata(let bytes):
             guard self.facts.metadata == nil else { return }
             guard let metadata = try? WALMetadata(decoding: bytes) else {
-                return self.findings.add(path, at: item.offset, "the record with the log's member and cluster is malformed")
+                return self.findings.add(path, at: item.offset, "the record with the WAL's member and cluster is malformed")
             }
             self.facts.metadata = metadata
         case .state(let state): self.facts.state = state

@@ -115,7 +115,7 @@ public struct RecoveryProgress: Sendable, Hashable {
         case hashing = "Hashing"
         case walking = "Walking"
         case counting = "Counting"
-        case reading = "Reading the log"
+        case reading = "Reading the WAL"
         case copying = "Copying"
         case replaying = "Replaying"
         case writing = "Writing"

@@ -49,7 +49,8 @@ public struct RecoverySource: Sendable, Hashable {
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
             throw RecoveryError(
                 .notFound, path,
-                "there is nothing here; expected a snapshot file, a database file, a data directory, or a directory of *.wal")
+                "this path does not exist; expected a snapshot file, a database file, a data directory, or a "
+                    + "directory of *.wal files")
         }
         return info.isDirectory ? try self.directory(trimmed, disk) : try self.file(trimmed, info, disk)
     }
@@ -59,7 +60,7 @@ public struct RecoverySource: Sendable, Hashable {
         if try !self.holdsDatabase(path, disk) {
             try self.refuseSQLite(path, disk)
             if SegmentName(Self.lastName(path)) != nil {
-                throw RecoveryError(.notFound, path, "this is one segment of a log; give the directory it is in")
+                throw RecoveryError(.notFound, path, "this is one segment of a WAL; give the directory it is in")
             }
             if path.hasSuffix(".snap") {
                 throw RecoveryError(
@@ -74,7 +75,7 @@ public struct RecoverySource: Sendable, Hashable {
         guard info.size > 0, info.size % 512 == 0 else {
             throw RecoveryError(
                 .damaged, path, at: info.size,
-                "the file ends here; a database is whole sectors of 512 bytes, and a snapshot has a hash of 32 bytes more")
+                "the file is truncated; a database is a multiple of 512 bytes, and a snapshot adds a hash of 32 bytes")
         }
         return RecoverySource(path: path, kind: .database, database: Self.bare(path, info))
     }
@@ -87,11 +88,12 @@ public struct RecoverySource: Sendable, Hashable {
         if isDatabase {
             throw RecoveryError(
                 .notFound, path,
-                "this is an SQLite file, as K3s uses; make a data directory of it first: quorate restore-files --from \(path) "
-                    + "--data-dir DIR")
+                "this is an SQLite file, as K3s uses; convert it to a data directory first: quorate restore-files "
+                    + "--from \(path) --data-dir DIR")
         }
         if isLog {
-            throw RecoveryError(.notFound, path, "this is the log of an SQLite file; name that file, and leave this beside it")
+            throw RecoveryError(
+                .notFound, path, "this is the WAL of an SQLite file; give that file, and leave this one next to it")
         }
     }
 
@@ -142,13 +144,13 @@ public struct RecoverySource: Sendable, Hashable {
     /// What a directory is, by the names in it, that has no data of a member's.
     private static func meaning(of names: [String]) -> String {
         if names.contains(where: { $0 == "archive" || $0.hasSuffix(".snapshot") }) {
-            return "this is a store of snapshots; name one of them, or a directory in archive/"
+            return "this is a backup store; give one of its snapshots, or a directory in archive/"
         }
-        if names.contains("state.db") { return "this is K3s' directory; name state.db in it, or etcd/ where that is there" }
+        if names.contains("state.db") { return "this is a K3s directory; give the state.db in it, or etcd/ if it exists" }
         if names.contains("metadata1") {
-            return "this is dqlite's directory, as MicroK8s has it; have dqlite write its database into a file, and name that"
+            return "this is a dqlite directory, as MicroK8s uses; have dqlite dump its database to a file, and give that"
         }
-        return "this directory holds neither member/, nor wal/ and snap/, nor a segment of a log (*.wal)"
+        return "this directory holds neither member/, nor wal/ and snap/, nor a segment of a WAL (*.wal)"
     }
 
     /// A directory of a WAL archive.

@@ -26,19 +26,20 @@ public struct ReleaseFit: Sendable, Hashable {
     /// Why a release does not start on the data, and what helps; nil where it does.
     public func refusal(of release: DataVersion) -> String? {
         if release < self.oldest {
-            return "the data is of etcd \(self.oldest), and \(release) does not start on it: let the cluster go back first "
-                + "(`etcdctl downgrade enable \(release)`), until each member's storage is of \(release); or restore a "
-                + "snapshot for \(release)"
+            return "the data is from etcd \(self.oldest), and \(release) cannot start on it: downgrade the cluster "
+                + "first (`etcdctl downgrade enable \(release)`), and wait until each member's storage version is "
+                + "\(release); or restore a snapshot for \(release)"
         }
         if release >= .first36, !self.v2.isEmpty {
             return self.v2.refusal
-                ?? "the data has remains of the v2 API, at which etcd \(release) stops: start the member once more with etcd 3.5 "
-                + "and --snapshot-count=1, and write a key"
+                ?? "the data has remains of the v2 API, which etcd \(release) refuses: start the member once more "
+                + "with etcd 3.5 and --snapshot-count=1, and write a key"
         }
         if let olderRequest, let newest, release > newest {
             return
-                "entry \(olderRequest) of the log is in the format of releases up to 3.5, and \(release) stops at it: start "
-                + "the member once more with etcd \(newest) and --snapshot-count=1, so that it begins after that entry"
+                "entry \(olderRequest) of the WAL is in the format of versions up to 3.5, which \(release) cannot "
+                + "read: start the member once more with etcd \(newest) and --snapshot-count=1, so that it no longer "
+                + "replays that entry"
         }
         return nil
     }

@@ -39,6 +39,6 @@ struct StretchEntries {
             throw RecoveryError(error)
         }
         throw RecoveryError(
-            .damaged, self.facts.directory, "entry \(self.next) was there a moment ago, and is not now: is a member running?")
+            .damaged, self.facts.directory, "entry \(self.next) disappeared while the WAL was read: is a member running?")
     }
 }

@@ -44,8 +44,8 @@ struct V2Content: Sendable, Hashable {
     var refusal: String? {
         guard !self.keys.isEmpty else { return nil }
         let names = self.keys.sorted().prefix(3).map { $0.hasPrefix("/1/") ? String($0.dropFirst(2)) : $0 }
-        return "the data has keys of the v2 API, which etcd 3.6 removed (\(names.joined(separator: ", ")); \(self.keys.count) "
-            + "in all): run the current release with --enable-v2 (spec.options.extraArgs), copy what you need, and delete them "
-            + "with `ETCDCTL_API=2 etcdctl rm --recursive`"
+        return "the data has keys of the v2 API, which etcd 3.6 removed (\(names.joined(separator: ", ")); "
+            + "\(self.keys.count) in total): run the current version with --enable-v2 (spec.options.extraArgs), copy "
+            + "what you need, and delete them with `ETCDCTL_API=2 etcdctl rm --recursive`"
     }
 }

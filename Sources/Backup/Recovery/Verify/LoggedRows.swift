@@ -48,8 +48,8 @@ struct LoggedRows {
                     let key = KeyText.printable(made.events[0].kv.key)
                     return Finding(
                         self.database.path, at: made.offset,
-                        "the row of revision \(made.revision), of key \(key), is not what the log's entries up to "
-                            + "\(self.index) wrote: the log's checksums are correct, so the database is damaged here")
+                        "the row of revision \(made.revision), of key \(key), is not what the WAL's entries up to "
+                            + "\(self.index) wrote: the WAL's checksums are correct, so the database is damaged here")
                 }
                 if try self.content(entry).couldHaveMade(made.events) { break }
             } while true

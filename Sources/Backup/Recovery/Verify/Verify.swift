@@ -73,7 +73,7 @@ enum CrossCheck {
         if let log = facts.log, let database = facts.database { findings += self.applied(database, log) }
         if let log = facts.log { findings += self.snapshots(facts.snaps, log) }
         if facts.source.lacksLog {
-            let what = "the member's log is not here, and only it has the latest writes: verify its --wal-dir too"
+            let what = "the member's WAL is not here, and only it has the latest writes: verify its --wal-dir too"
             findings.append(Finding(facts.source.path, at: 0, what))
         }
         if let database = facts.database, let newest = facts.snaps.last, database.isSound,
@@ -82,7 +82,8 @@ enum CrossCheck {
             findings.append(
                 Finding(
                     newest.path, at: 0,
-                    "it stands at index \(newest.index), but the database has applied \(database.consistentIndex) only"))
+                    "it is at index \(newest.index), but the database has applied entries only up to "
+                        + "\(database.consistentIndex)"))
         }
         return findings
     }
@@ -97,7 +98,7 @@ enum CrossCheck {
         var findings: [Finding] = []
         let last = max(log.lastIndex, log.snapshots.last?.index ?? 0)
         if log.state.commit > last {
-            let what = "entries up to \(log.state.commit) are committed, but the log ends at \(last)"
+            let what = "entries up to \(log.state.commit) are committed, but the WAL ends at \(last)"
             // A member that is killed may have written its commit index and not yet, as a follower, the entries' last part.
             findings.append(Finding(segment.path, at: segment.usedBytes, what))
         }
@@ -113,17 +114,17 @@ enum CrossCheck {
         let index = database.consistentIndex
         let last = max(log.lastIndex, log.snapshots.last?.index ?? 0)
         if index > last {
-            let what = "the database has applied entries up to \(index), but the log ends at \(last)"
+            let what = "the database has applied entries up to \(index), but the WAL ends at \(last)"
             return [Finding(segment.path, at: segment.usedBytes, what)]
         }
         if log.firstIndex > index + 1 {
-            let what = "the log begins at entry \(log.firstIndex), but the database has applied entries up to \(index) only"
+            let what = "the WAL starts at entry \(log.firstIndex), but the database has applied entries only up to \(index)"
             return [Finding(log.segments[0].path, at: 0, what)]
         }
         if database.term > 0, MetaBucket.keepsTerm(database.clusterVersion), let term = log.term(at: index),
             term != database.term
         {
-            let what = "the database has applied entry \(index) of term \(database.term), which is of term \(term) in the log"
+            let what = "the database has applied entry \(index) of term \(database.term), which is of term \(term) in the WAL"
             return [Finding(database.path, at: 0, what)]
         }
         return []
@@ -135,7 +136,7 @@ enum CrossCheck {
             return []
         }
         guard !snaps.contains(where: { $0.index == newest.index && $0.term == newest.term }), !snaps.isEmpty else { return [] }
-        let what = "the log names a snapshot at index \(newest.index), of which there is no .snap file"
+        let what = "the WAL names a snapshot at index \(newest.index), of which there is no .snap file"
         return [Finding(log.segments[log.segments.count - 1].path, at: 0, what)]
     }
 }

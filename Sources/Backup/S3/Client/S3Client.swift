@@ -151,7 +151,7 @@ final class S3Client: Sendable {
 extension S3Client {
     func error(_ request: S3Request, _ silence: S3TransportError) -> BackupError {
         let host = self.state.withLock { $0.address.host }
-        let reason = "\(host) does not answer: \(silence.reason)"
+        let reason = "\(host) does not respond: \(silence.reason)"
         return BackupError(.unavailable, "\(self.uri(request.key)): \(request.action): \(reason)")
     }
 
@@ -182,9 +182,9 @@ extension S3Client {
         case "InvalidAccessKeyId": return "the store does not know the key \(key); correct \(self.identity.source)"
         case "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
             return "the session of the key \(key) has expired; renew \(self.identity.source)"
-        case "RequestTimeTooSkewed": return "this machine's clock is wrong; set it"
-        case "NoSuchUpload": return "the store has dropped what was sent; begin anew"
-        case "NoSuchBucket": return "there is no bucket \(bucket) at \(host); make it, or correct its name"
+        case "RequestTimeTooSkewed": return "this host's clock is wrong; correct it"
+        case "NoSuchUpload": return "the store discarded the upload; try again"
+        case "NoSuchBucket": return "there is no bucket \(bucket) at \(host); create it, or correct its name"
         case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed":
             let region = response.region.map { "; it is in \($0)" } ?? ""
             return "the bucket cannot be reached at \(host)\(region); correct endpoint and region"
@@ -192,13 +192,13 @@ extension S3Client {
             return "the store at \(host) is overloaded\(words)"
         case "InternalError":
             // Some stores have no other word for a full disk.
-            return "the store at \(host) has failed; if it goes on, look at its log, and whether it has room\(words)"
+            return "the store at \(host) has an internal error; if it persists, check the store's log and free space\(words)"
         case "NotImplemented": return "the store does not support a part of this request\(words)"
         case "XMinioStorageFull", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "InsufficientStorage", "Status507":
-            return "the store is full; give it room, or keep fewer backups"
+            return "the store is full; add capacity, or keep fewer backups"
         case "InvalidObjectState":
-            return "a rule of the bucket has frozen this file; thaw it, and exempt backups from that rule"
-        case S3Response.broken: return "the server at \(host) is not an S3 store, or broke off"
+            return "a lifecycle rule moved this object to cold storage; restore it there, and exempt backups from that rule"
+        case S3Response.broken: return "the server at \(host) is not an S3 store, or its response was truncated"
         default: return response.message.isEmpty ? "the store at \(host) gives no reason" : response.message
         }
     }

@@ -58,8 +58,8 @@ final class S3Identity: Sendable {
         }
         throw BackupError(
             .denied,
-            "\(self.place.uri): no credentials: name a credentialsFile in the spec, or set AWS_ACCESS_KEY_ID and "
-                + "AWS_SECRET_ACCESS_KEY"
+            "\(self.place.uri): no credentials: set credentialsFile in the spec, or AWS_ACCESS_KEY_ID and "
+                + "AWS_SECRET_ACCESS_KEY in the environment"
         )
     }
 

@@ -30,9 +30,9 @@ struct S3Request: Sendable {
         switch (self.method, self.query.first?.name) {
         case ("GET", "list-type"): "LIST"
         case ("GET", "uploads"): "LIST of uploads"
-        case ("POST", "uploads"): "beginning an upload"
+        case ("POST", "uploads"): "starting an upload"
         case ("POST", "uploadId"): "completing an upload"
-        case ("DELETE", "uploadId"): "dropping an upload"
+        case ("DELETE", "uploadId"): "aborting an upload"
         case ("PUT", "partNumber"): "PUT of a part"
         default: self.method
         }

@@ -52,7 +52,7 @@ struct Credentials: Sendable, Hashable, CustomStringConvertible {
             }
             values[Self.trimmed(line[..<equals]).lowercased()] = String(value)
         }
-        guard isFound else { throw CredentialsProblem("no profile [\(profile)]; write one, or name another in AWS_PROFILE") }
+        guard isFound else { throw CredentialsProblem("no profile [\(profile)]; add it, or select another with AWS_PROFILE") }
         for name in ["aws_access_key_id", "aws_secret_access_key"] where values[name]?.isEmpty != false {
             throw CredentialsProblem("no \(name) in the profile [\(profile)]")
         }

@@ -31,14 +31,15 @@ struct S3Address: Sendable, Hashable {
         if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
             throw BackupError(
                 .refused,
-                "\(place.uri): \(variable ?? "") is \(endpoint), where nothing is encrypted; use https, or name it in the spec"
+                "\(place.uri): \(variable ?? "") is \(endpoint), which is not encrypted; use https, or set the "
+                    + "endpoint in the spec"
             )
         }
         let isAWS = parsed.name.hasSuffix(".amazonaws.com") || parsed.name.hasSuffix(".amazonaws.com.cn")
         if place.addressing == nil, parsed.name.hasPrefix("\(place.bucket).s3") {
             throw BackupError(
                 .refused,
-                "\(place.uri): the endpoint \(endpoint) has the bucket's name in it; leave out \"\(place.bucket).\" there")
+                "\(place.uri): the endpoint \(endpoint) contains the bucket's name; remove \"\(place.bucket).\" from it")
         }
         // A certificate for *.s3.… does not cover a name with further dots.
         let addressing = place.addressing ?? (isAWS && !place.bucket.contains(".") ? .host : .path)

@@ -170,7 +170,7 @@ public final class LogArchiver {
             self.follower = nil
             self.mustBegin = true
             self.began = error.reason
-            throw ArchiveError("\(log): \(error.reason); a new archive begins")
+            throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
         do {
             try archive.append(committed, now)
@@ -211,7 +211,7 @@ public final class LogArchiver {
                 self.follower = try LogFollower(log, after: end, disk: self.disk)
             } catch {
                 guard error.code == .missingSegment else { throw error }
-                self.began = "the log was purged beyond entry \(end), where the archive ends"
+                self.began = "the WAL was purged beyond entry \(end), where the archive ends"
                 try archive?.close()
                 archive = nil
             }
@@ -242,7 +242,7 @@ public final class LogArchiver {
                 && !known.contains(ArchiveLocation(clusterID: metadata.clusterID, base: snapshot.index))
         }
         guard let base else {
-            throw ArchiveError("\(log): the log has no snapshot yet from which an archive could begin")
+            throw ArchiveError("\(log): the WAL has no snapshot yet from which an archive could start")
         }
         return try OpenArchive(
             beginning: ArchiveLocation(clusterID: metadata.clusterID, base: base.index), after: base, metadata,
@@ -297,7 +297,7 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
 extension CommittedEntries.Break {
     var reason: String {
         switch self {
-        case .gap(let from, let to): "entries \(from) to \(to) are in no segment that is left"
+        case .gap(let from, let to): "entries \(from) to \(to) are not in any remaining segment"
         case .fork(let index, let term, let found):
             "entry \(index) is of term \(found), but was archived as one of term \(term)"
         }

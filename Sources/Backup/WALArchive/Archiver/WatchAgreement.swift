@@ -18,7 +18,7 @@ public struct WatchAgreement: Sendable {
         }
 
         public var description: String {
-            "revision \(self.revision), which changed \(String(decoding: self.key, as: UTF8.self)), is not in the archived log"
+            "revision \(self.revision), which changed \(String(decoding: self.key, as: UTF8.self)), is not in the WAL archive"
         }
     }
 

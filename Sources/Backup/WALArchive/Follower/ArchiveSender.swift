@@ -113,7 +113,7 @@ actor ArchiveSender {
     private func files() throws(ArchiveError) -> PiecedFiles {
         do throws(BackupError) {
             guard let files = try self.buckets?.files(of: self.bucket) else {
-                throw BackupError(.refused, "\(self.bucket.path): there are no buckets here")
+                throw BackupError(.refused, "\(self.bucket.path): buckets are not supported here")
             }
             let pieced = files as? PiecedFiles ?? PiecedFiles(files)
             return self.route.writer.map { pieced.fenced(for: $0) } ?? pieced
@@ -124,7 +124,7 @@ actor ArchiveSender {
 
     private func prepare(_ clusterID: UInt64, now: Timestamp) -> Result<String?, ArchiveError> {
         // By now another may have opened what would be changed here.
-        guard !Task.isCancelled else { return .failure(ArchiveError("the archive is not followed any more")) }
+        guard !Task.isCancelled else { return .failure(ArchiveError("archiving has stopped")) }
         return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
     }
 

@@ -115,18 +115,18 @@ struct SentArchiveState: Sendable {
     /// What the bucket lacks of the log, and why, for a person to read; nil where that is nothing.
     func unsent(of local: ArchiveObservation?) -> String? {
         guard let local, !local.clusterID.isEmpty else {
-            return self.failure.map { "the log is not archived yet: \($0.message)" }
+            return self.failure.map { "the WAL is not archived yet: \($0.message)" }
         }
-        var what = "the archive of the log"
+        var what = "the WAL archive"
         var since: Timestamp?
         if let sent, self.isOf(local) {
             guard local.position.index > sent.position.index else { return nil }
             since = self.waiting.since(after: sent.position.index)
-            what = "the last \(local.position.index - sent.position.index) entries of the log"
+            what = "the last \(local.position.index - sent.position.index) entries of the WAL"
         }
         let why = self.failure.map { ": \($0.message)" } ?? self.conflict.map { ": \($0.message)" } ?? ""
-        return "\(what), up to entry \(local.position.index)\(since.map { " and since \($0)" } ?? ""), could not be sent to "
-            + "\(self.bucket), and may be in \(self.spool) of this machine alone\(why)"
+        return "\(what), up to entry \(local.position.index)\(since.map { " and since \($0)" } ?? ""), could not be "
+            + "uploaded to \(self.bucket), and may exist only in \(self.spool) on this host\(why)"
     }
 
     private func isOf(_ local: ArchiveObservation) -> Bool {
@@ -137,21 +137,22 @@ struct SentArchiveState: Sendable {
         _ local: ArchiveObservation?, _ lacksSince: Timestamp?, _ maxLag: Duration, _ now: Timestamp
     ) -> String? {
         if let conflict, conflict.isRepeated, now - conflict.last < Self.conflictMemory {
-            return "\(conflict.message). Only one may: give the other cluster a bucket or a prefix of its own"
+            return "\(conflict.message). Only one cluster may: give the other its own bucket or prefix"
         }
         guard let failure else { return nil }
         if failure.isOfRetention {
             guard now - failure.since >= Self.timeout else { return nil }
-            return "\(failure.message). The log is still archived, but old segments are not removed"
+            return "\(failure.message). The WAL is still archived, but old segments are not removed"
         }
         guard local != nil else {
-            return "\(failure.message). The log is archived once \(self.bucket) answers: it may have the beginning"
+            return "\(failure.message). Archiving starts once \(self.bucket) responds, since it may hold the start of "
+                + "the archive"
         }
         let isLate = lacksSince.map { now - $0 > maxLag } ?? false
         guard isLate || now - failure.since >= Self.timeout else { return nil }
         let since = min(lacksSince ?? failure.since, failure.since)
-        return "\(failure.message). The log goes on being archived on this machine, in \(self.spool); nothing has arrived in "
-            + "\(self.bucket) since \(since)"
+        return "\(failure.message). The WAL is still archived on this host, in \(self.spool); nothing has been "
+            + "uploaded to \(self.bucket) since \(since)"
     }
 }
 

@@ -82,7 +82,7 @@ public struct ArchiveDirectory: Sendable {
         // A manifest without its segment means that the segment is lost.
         for name in kept where name.hasSuffix(Self.manifestSuffix) {
             let segment = String(name.dropLast(Self.manifestSuffix.count))
-            if !all.contains(segment) { catalog.damaged[segment] = "is missing, though its manifest is here" }
+            if !all.contains(segment) { catalog.damaged[segment] = "is missing, although its manifest is here" }
         }
         for name in kept where name.hasSuffix(Self.segmentSuffix) {
             guard all.contains(name + Self.manifestSuffix) else {
@@ -90,7 +90,7 @@ public struct ArchiveDirectory: Sendable {
                 continue
             }
             if let first = catalog.open.first {
-                catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, though later segments have"
+                catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, although later segments have"
             }
             try self.add(name, to: &catalog, disk)
         }
@@ -104,7 +104,7 @@ public struct ArchiveDirectory: Sendable {
             catalog.start = start.after
             catalog.head = start.previous
             catalog.first = start.first
-            if !all.contains(start.first) { catalog.damaged[start.first] = "is missing, though the archive begins with it" }
+            if !all.contains(start.first) { catalog.damaged[start.first] = "is missing, although the archive begins with it" }
         }
     }
 
@@ -117,7 +117,7 @@ public struct ArchiveDirectory: Sendable {
                 throw BackupError(.damaged, "\(path): describes \(segment.name), which does not match its name")
             }
             let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
-            guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was looked at") }
+            guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was read") }
             guard size == segment.sizeBytes else {
                 throw BackupError(
                     .damaged, "\(self.path)/\(name): has \(size) bytes, not the \(segment.sizeBytes) of its manifest")

@@ -83,7 +83,7 @@ extension ArchivePiece {
     /// - Parameter path: Where the bytes are from, for errors.
     public init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
-            throw BackupError(.damaged, "\(path): is not a piece of an archive: it begins with no line of JSON")
+            throw BackupError(.damaged, "\(path): is not a piece of a WAL archive: it does not start with a line of JSON")
         }
         let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
         let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))

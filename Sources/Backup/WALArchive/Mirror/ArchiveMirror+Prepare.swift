@@ -71,7 +71,7 @@ extension ArchiveMirror {
         let path = self.spool.directory(location).path
         try self.disk.rename(self.hidden(location), to: path)
         try self.disk.syncDirectory(self.spool.path)
-        return "\(path) was made from what \(self.files.uri) has of this archive"
+        return "\(path) was rebuilt from the copy of this archive in \(self.files.uri)"
     }
 
     private func moveAway(_ location: ArchiveLocation, _ standing: SentArchive.Standing, _ now: Timestamp) throws -> String {
@@ -80,11 +80,11 @@ extension ArchiveMirror {
             try self.spool.sweep()
             try self.spool.retire(location)
             try self.spool.sweep()
-            return "\(path) was behind \(self.files.uri), and removed"
+            return "\(path) was behind \(self.files.uri), and was removed"
         }
         let aside = "\(path).aside-\(now.description.filter { $0.isLetter || $0.isNumber })"
         try self.disk.rename(path, to: aside)
         try self.disk.syncDirectory(self.spool.path)
-        return "\(path) was not what \(self.files.uri) has, and moved to \(aside)"
+        return "\(path) differed from \(self.files.uri), and was moved to \(aside)"
     }
 }

@@ -148,11 +148,11 @@ public final class ArchiveMirror {
 
     /// Looks now and then whether the bucket still has the closed segments.
     private func check(_ archive: SentArchive, _ now: Timestamp) {
-        let remedy = "exempt it from rules that remove or freeze files"
+        let remedy = "exempt it from lifecycle rules that delete objects or move them to cold storage"
         defer {
             if !archive.sentAgain.isEmpty {
                 let names = archive.sentAgain.joined(separator: ", ")
-                self.news.append("\(archive.uri("")) had lost \(names), which was sent again; \(remedy)")
+                self.news.append("\(archive.uri("")) had lost \(names), which was uploaded again; \(remedy)")
                 archive.sentAgain = []
             }
         }
@@ -169,8 +169,8 @@ public final class ArchiveMirror {
         self.checkedAt = now
         guard found.lost > 0, let next = found.next else { return }
         let message =
-            "\(archive.uri("")) has lost the log up to entry \(next.after.index) or parts of it (\(found.lost) closed "
-            + "segments), which this machine no longer has either; \(remedy)"
+            "\(archive.uri("")) has lost the WAL up to entry \(next.after.index) or parts of it (\(found.lost) "
+            + "closed segments), which this host no longer has either; \(remedy)"
         if self.loss?.message != message { self.loss = Loss(message: message, foundAt: now) }
         if let sent, sent.base.index < next.after.index {
             self.sent?.base = next.after
@@ -264,7 +264,8 @@ public final class ArchiveMirror {
         let archive = self.unseen(location, now)
         guard try archive.standing(try archive.look(now)) == .continues else {
             throw ArchiveError(
-                "\(archive.spool.path): is not what \(self.files.uri) has of this archive: another controller has written it",
+                "\(archive.spool.path): differs from the copy of this archive in \(self.files.uri), which another "
+                    + "controller has written",
                 isConflict: true)
         }
         self.archives[location] = archive

@@ -215,7 +215,7 @@ final class SentArchive {
             found = try ArchivePiece(decoding: there, of: self.uri(name))
         } catch {
             throw ArchiveError(
-                "\(error.message); the log goes on being archived on this machine: remove that piece, and it is sent again")
+                "\(error.message); the WAL is still archived on this host: remove that piece, and it is uploaded again")
         }
         guard try self.holds(found) else {
             throw self.conflict("\(self.uri(name)): another controller, \(found.writer), writes this archive")
@@ -292,7 +292,7 @@ final class SentArchive {
             guard budget > 0 else { return false }
             let path = "\(self.spool.path)/\(name)"
             guard let manifest = try self.spool.read(ArchivedSegment.manifestName(of: name)) else {
-                throw ArchiveError("\(path): has no manifest, though later segments are there")
+                throw ArchiveError("\(path): has no manifest, although later segments are there")
             }
             let segment = try ArchivedSegment(manifest: manifest, of: path)
             guard self.closed == nil || segment.previous == self.head else {

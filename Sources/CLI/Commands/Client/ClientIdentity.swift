@@ -50,7 +50,7 @@ extension TLSFiles {
     ) throws(CommandError) -> TLSFiles? {
         guard cacert != nil || cert != nil || key != nil else { return nil }
         guard cert != nil || key == nil else {
-            throw CommandError(.usage, "\(prefix)key needs \(prefix)cert: the certificate that the key belongs to")
+            throw CommandError(.usage, "\(prefix)key needs \(prefix)cert, the certificate that belongs to the key")
         }
         return TLSFiles(certificate: cert, key: key ?? cert, authorities: cacert)
     }
@@ -59,13 +59,14 @@ extension TLSFiles {
 /// Why a controller and a command did not agree on TLS, and which flag helps; nil where an error is about something else.
 func refusalOfTLS(_ error: any Error) -> String? {
     if let error = error as? NIOSSLExtraError, error == .failedToValidateHostname {
-        return "has a certificate for other hosts: give --server one of their names"
+        return "has a certificate for other host names: use one of them in --server"
     }
     let text = "\(error)"
     if text.contains("CERTIFICATE_VERIFY_FAILED") {
-        return "is not trusted: its certificate has expired, or --cacert does not name its authority"
+        return "is not trusted: its certificate has expired, or --cacert is not its CA"
     }
     guard let reason = HandshakeFailure.reason(error) else { return nil }
-    let remedy = reason.contains("does not speak TLS") ? "write http://HOST:PORT" : "--cert and --key name the files"
-    return "cannot be connected to: \(reason); \(remedy)"
+    let remedy =
+        reason.contains("does not use TLS") ? "use http://HOST:PORT" : "give a client certificate with --cert and --key"
+    return "cannot be reached: \(reason); \(remedy)"
 }

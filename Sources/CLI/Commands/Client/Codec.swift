@@ -118,7 +118,7 @@ enum Codec {
     }
 
     private static func strange(_ what: String) -> CommandError {
-        CommandError(.failed, "the controller sent \(what); are both of the same version?")
+        CommandError(.failed, "the controller sent \(what); check that it has the same version as this command")
     }
 }
 

@@ -162,20 +162,20 @@ struct ControllerClient: Sendable {
             .failed,
             """
             cannot reach the controller at \(self.address): \(self.reason(error))
-              Is one running? Start it:        quorate run SPEC… --data-dir DIR
-              Does it listen somewhere else?   --server ADDRESS, or QUORATE_SERVER=ADDRESS in the environment
+              To start one:           quorate run SPEC… --data-dir DIR
+              To use another address: --server ADDRESS, or set QUORATE_SERVER
             """)
     }
 
     private func reason(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:
-            error.connectionErrors.first.map { self.reason($0.error) } ?? "no address of \(error.host) answers"
+            error.connectionErrors.first.map { self.reason($0.error) } ?? "no address of \(error.host) responds"
         case let error as IOError where [ECONNRESET, EPIPE].contains(error.errnoCode): self.closed
         case let error as IOError where error.errnoCode == EAGAIN:
-            "too many clients are waiting there; try again in some seconds"
+            "too many clients are waiting; try again in a few seconds"
         case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
-        case let error as HTTPClientError where error == .connectTimeout: "nothing answered within 5 seconds"
+        case let error as HTTPClientError where error == .connectTimeout: "no response within 5 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: self.closed
         default: "\(error)"
         }
@@ -183,10 +183,10 @@ struct ControllerClient: Sendable {
 
     /// Without an answer nobody knows why. What can be the cause is said, and TLS only where there may be any.
     private var closed: String {
-        let causes = "it is ending, or has too many connections; try again in some seconds"
-        guard self.address.base.hasPrefix("http://") else { return "it closed the connection without an answer: \(causes)" }
+        let causes = "it is shutting down, or has too many connections; try again in a few seconds"
+        guard self.address.base.hasPrefix("http://") else { return "it closed the connection without a response: \(causes)" }
         return """
-            it closed the connection without an answer: \(causes). If the controller uses TLS, ask it at https://HOST:PORT
+            it closed the connection without a response: \(causes). If the controller uses TLS, use https://HOST:PORT
             """
     }
 }

@@ -51,11 +51,13 @@ struct PendingDeletion: Sendable {
         switch object {
         case let cluster as EtcdCluster: .going(cluster.deletionStep)
         case let host as EtcdHost where !host.status.ready:
-            .stays("it does not answer, and stays listed until it does and has no members; another machine can have its name")
+            .stays(
+                "it does not respond, and stays listed until it responds and has no members; another host can "
+                    + "reuse its name")
         case let host as EtcdHost where host.status.members > 0:
-            .going("\(Human.count(host.status.members, "member")) to move to other machines")
-        case is EtcdHost: .going("it has no members any more")
-        default: .going("it waits for its finalizers: \(object.metadata.finalizers.joined(separator: ", "))")
+            .going("\(Human.count(host.status.members, "member")) to move to other hosts")
+        case is EtcdHost: .going("it has no members left")
+        default: .going("it is waiting for its finalizers: \(object.metadata.finalizers.joined(separator: ", "))")
         }
     }
 }
@@ -65,10 +67,10 @@ extension EtcdCluster {
     var deletionObstacle: BlockedAction? { self.status.blocked.first { $0.action == "Delete" } }
 
     fileprivate var deletionStep: String {
-        if let obstacle = self.deletionObstacle { return "\(obstacle.reason); that waits until \(obstacle.unblockedWhen)" }
+        if let obstacle = self.deletionObstacle { return "\(obstacle.reason); blocked until \(obstacle.unblockedWhen)" }
         let running = self.status.members.count { $0.pid != nil }
-        guard running > 0 else { return "no member runs any more" }
-        let first = self.status.operation?.step == "Snapshot" ? "a last snapshot is taken, then there are " : ""
+        guard running > 0 else { return "all members have stopped" }
+        let first = self.status.operation?.step == "Snapshot" ? "a final snapshot is taken, then there are " : ""
         return "\(first)\(Human.count(running, "member")) to stop"
     }
 }

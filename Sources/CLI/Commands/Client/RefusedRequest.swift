@@ -20,7 +20,7 @@ struct RefusedRequest: Error, Hashable, CustomStringConvertible {
         } else {
             let text = String(decoding: answer.prefix(500), as: UTF8.self).split(whereSeparator: \.isNewline).joined(
                 separator: " ")
-            self.init(code: code, reason: "", message: text.isEmpty ? "the controller answered with HTTP \(code)" : text)
+            self.init(code: code, reason: "", message: text.isEmpty ? "the controller responded with HTTP \(code)" : text)
         }
     }
 

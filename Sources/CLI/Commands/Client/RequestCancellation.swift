@@ -69,7 +69,7 @@ enum RequestCancellation {
         do {
             return try await follow()
         } catch  where error is CancellationError || Task.isCancelled {
-            guard isOwn else { throw CommandError(.failed, "\(order.reference) goes on: this command only followed it") }
+            guard isOwn else { throw CommandError(.failed, "\(order.reference) continues: this command was only watching it") }
             // A task that was cancelled can ask nothing more: another one does.
             throw await Task { await self.withdraw(order, in: context) }.value
         }
@@ -81,24 +81,26 @@ enum RequestCancellation {
         do {
             while true {
                 var seen = try await context.client.get(Object.self, order.metadata.name)
-                if seen.isOver { return CommandError(.failed, "it was too late to withdraw \(name): it is over") }
+                if seen.isOver { return CommandError(.failed, "it was too late to withdraw \(name): it has finished") }
                 guard seen.awaitsBeginning else {
                     return CommandError(
                         .failed,
-                        "\(name) has begun, and goes on. Follow it with:  quorate get \(Object.shortName) "
+                        "\(name) has started, and continues. To watch it:  quorate get \(Object.shortName) "
                             + "\(order.metadata.name) --watch")
                 }
-                seen.withdraw("Withdrawn before it had begun: nothing was done.", at: context.now)
+                seen.withdraw("Withdrawn before it started: nothing was done.", at: context.now)
                 do {
                     // The controller begins nothing whose object changed since it read it.
                     _ = try await context.client.replaceStatus(seen)
-                    return CommandError(.failed, "\(name) was withdrawn before it had begun: nothing was done")
+                    return CommandError(.failed, "\(name) was withdrawn before it started: nothing was done")
                 } catch let error as RefusedRequest where error.code == 409 {}
             }
         } catch {
             let end = order.end.map { ", or expires at \($0)" } ?? ""
             return CommandError(
-                .failed, "\(name) could not be withdrawn: it goes on if it has begun\(end). The controller said: \(error)")
+                .failed,
+                "\(name) could not be withdrawn: it continues if it has started\(end). The controller "
+                    + "responded: \(error)")
         }
     }
 }

@@ -10,38 +10,39 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: [.short, .long],
         help: ArgumentHelp(
-            "The namespace to look in; by default the kubeconfig's with --kubernetes, else \"default\".", valueName: "name"),
+            "The namespace. The default is the kubeconfig's with --kubernetes, and otherwise \"default\".", valueName: "name"),
         completion: .names(.namespaces))
     var namespace: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The controller's address: what `run --listen` was given, or a URL.",
-            discussion: "The default is QUORATE_SERVER, or else the socket that `quorate run` listens on by default.",
+            "The controller's address, as given to `run --listen`, or a URL.",
+            discussion: "The default is QUORATE_SERVER, or else the default socket of `quorate run`.",
             valueName: "address"))
     var server: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The authority of an https controller's certificate, or QUORATE_CACERT; by default those of the system.",
+            "The CA certificate of an https controller (or QUORATE_CACERT). The default is the system's CAs.",
             valueName: "file"), completion: .file())
     var cacert: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The certificate to show to an https controller, or QUORATE_CERT.", valueName: "file"),
+        help: ArgumentHelp("The client certificate for an https controller (or QUORATE_CERT).", valueName: "file"),
         completion: .file())
     var cert: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Its key, or QUORATE_KEY; by default in the certificate's file.", valueName: "file"),
+        help: ArgumentHelp(
+            "The client certificate's key (or QUORATE_KEY). The default is the certificate's file.", valueName: "file"),
         completion: .file())
     var key: String?
 
-    @Flag(name: .long, help: "Ask the operator in Kubernetes, as the user of your kubeconfig.")
+    @Flag(name: .long, help: "Connect to the operator in Kubernetes, as the user of your kubeconfig.")
     var kubernetes = false
 
     @OptionGroup var kubeconfig: KubeconfigOptions
@@ -52,15 +53,15 @@ struct ServerOptions: ParsableArguments {
     func validate() throws {
         for namespace in [self.namespace, self.operatorNamespace].compactMap(\.self) {
             guard !namespace.isEmpty, !namespace.contains("/") else {
-                throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
+                throw ValidationError("\(quoted(namespace)) is not a valid namespace; omit it for the default.")
             }
         }
         guard !self.kubernetes || self.server == nil else {
-            throw ValidationError("--kubernetes finds the operator itself: leave out --server, or --kubernetes.")
+            throw ValidationError("--kubernetes and --server cannot be combined.")
         }
         let isForKubernetes = !self.kubeconfig.words.isEmpty || self.operatorNamespace != nil
         guard self.kubernetes || Caller.isPlugin || !isForKubernetes else {
-            throw ValidationError("--kubeconfig, --context and --operator-namespace are for --kubernetes: add it.")
+            throw ValidationError("--kubeconfig, --context and --operator-namespace require --kubernetes.")
         }
     }
 

@@ -92,9 +92,8 @@ struct StandardSocket {
             throw CommandError(
                 .failed,
                 """
-                \(self.lastResort) must be a directory that only you can change: remove it, set XDG_RUNTIME_DIR to such a \
-                directory, \
-                or say where to listen with --listen unix:/PATH
+                \(self.lastResort) must be a directory that only you can write to: remove it, set XDG_RUNTIME_DIR to such a \
+                directory, or use --listen unix:/PATH
                 """)
         }
     }

@@ -11,25 +11,29 @@ internal import YAML
 
 struct Adopt: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Take a running etcd cluster over, without downtime.",
+        abstract: "Adopt a running etcd cluster, without downtime.",
         discussion: """
-            Without --approve it looks and changes nothing: it prints how the cluster is, who else may change or use it, the \
-            spec that matches, and the controller's steps with their fault tolerance; then it ends with code 3. With --approve \
-            it looks again and stores that spec. The controller then replaces one member after the other: a new one joins as a \
-            learner, catches up and is promoted, and an old one is removed, the leader last. Old data stays where it is.
+            Without --approve, the command changes nothing and exits with code 3. It prints the state of the cluster, what \
+            else may manage or use it, a matching spec, and the controller's steps with their fault tolerance.
 
-            `quorate pause NAME` stops it between two steps. `quorate delete ec NAME` before the first old member was removed \
-            removes the new ones again.
+            With --approve, it inspects the cluster again and stores that spec. The controller then replaces one member at a \
+            time: a new member joins as a learner, catches up and is promoted, and an old one is removed, the leader last. The \
+            old data is left in place.
 
-            With --in-place the members stay: their processes run on, and the next restart of each is the controller's.
+            `quorate pause NAME` stops the adoption between two steps. Until the first old member is removed, `quorate delete \
+            ec NAME` removes the new members again.
 
-            --cacert, --cert, --key and --user are for the etcd cluster, as etcdctl has them. The controller reads these files \
-            too, and goes on to need them until the last old member is gone.
+            With --in-place, the members are kept. Their processes keep running, and the controller performs their next \
+            restart.
+
+            --cacert, --cert, --key and --user are for the etcd cluster, as in etcdctl. The controller reads these files too, \
+            and needs them until the last old member is removed.
 
             Examples:
               quorate adopt orders --endpoints http://10.0.0.5:2379 --machines all
-              quorate adopt orders --endpoints https://10.0.0.5:2379 --cacert ca.crt --cert client.crt --key client.key \\
-                --authority-key ca.key --address 10.0.0.9 --approve
+              quorate adopt orders --endpoints https://10.0.0.5:2379 --cacert ca.crt \\
+                --cert client.crt --key client.key --authority-key ca.key \\
+                --address 10.0.0.9 --approve
               quorate adopt orders --endpoints http://127.0.0.1:2379 --in-place
               quorate adopt orders --endpoints http://127.0.0.1:2379 -o yaml > orders.yaml
             """)
@@ -38,26 +42,26 @@ struct Adopt: ControllerCommand {
         case yaml
     }
 
-    @Argument(help: "What the cluster is to be called.")
+    @Argument(help: "The name to give the cluster.")
     var name: String
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Client URLs of its members, with commas between them; one is enough. With --in-place by default those of this "
-                + "machine's members.", valueName: "urls"))
+            "Comma-separated client URLs of its members; one is enough. With --in-place, the default is the "
+                + "members on this host.", valueName: "urls"))
     var endpoints: [String] = []
 
-    @Flag(name: .long, help: "Store the spec, so that the controller begins.")
+    @Flag(name: .long, help: "Store the spec, which starts the adoption.")
     var approve = false
 
-    @Flag(name: .long, help: "Keep its processes and their data where they are.")
+    @Flag(name: .long, help: "Keep the existing processes and their data in place.")
     var inPlace = false
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("Print the spec alone.", valueName: "yaml"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("Print only the spec.", valueName: "yaml"))
     var output: Form?
 
-    @OptionGroup(title: "Where members run, and what runs them") var place: AdoptRuntimeOptions
+    @OptionGroup(title: "Placement and engine of new members") var place: AdoptRuntimeOptions
     @OptionGroup(title: "Access to the etcd cluster") var access: AdoptAccessOptions
     @OptionGroup(title: "The controller") var controller: AdoptServerOptions
 
@@ -65,20 +69,20 @@ struct Adopt: ControllerCommand {
 
     func validate() throws {
         guard self.inPlace || !self.urls.isEmpty else {
-            throw ValidationError("Say where its members are reached: --endpoints http://10.0.0.5:2379")
+            throw ValidationError("Give the client URL of a member: --endpoints http://10.0.0.5:2379")
         }
         for url in self.urls where url.portOfURL == nil || !["http://", "https://"].contains(where: { url.hasPrefix($0) }) {
-            throw ValidationError("\(quoted(url)) is not a client URL; one is http://10.0.0.5:2379.")
+            throw ValidationError("\(quoted(url)) is not a client URL such as http://10.0.0.5:2379.")
         }
         guard !self.inPlace || self.place.engine == nil else {
-            throw ValidationError("With --in-place members stay what they are, etcd's own: leave out --engine.")
+            throw ValidationError("--in-place keeps the existing etcd processes, so it cannot be combined with --engine.")
         }
         guard !self.approve || self.output == nil else {
-            throw ValidationError("-o prints the spec and stores nothing: leave it out, or --approve.")
+            throw ValidationError("-o only prints the spec, so it cannot be combined with --approve.")
         }
         guard !self.server.meansOperator else {
             throw ValidationError(
-                "This needs a controller on a machine: give --server. In Kubernetes, apply a spec with bootstrap.adopt.")
+                "This command needs a controller on a host: give --server. On Kubernetes, apply a spec with bootstrap.adopt.")
         }
     }
 
@@ -128,7 +132,7 @@ struct Adopt: ControllerCommand {
     func run(in context: Context, _ survey: AdoptionSurvey) async throws {
         let urls = self.urls.isEmpty ? survey.processes.flatMap(\.clientURLs) : self.urls
         guard !urls.isEmpty else {
-            throw CommandError(.failed, "found no unmanaged etcd on this machine: name its members with --endpoints")
+            throw CommandError(.failed, "found no unmanaged etcd on this host: give its members with --endpoints")
         }
         let old = try await survey.look(at: urls)
         var request = try self.wish(in: context)
@@ -144,7 +148,7 @@ struct Adopt: ControllerCommand {
         }
         guard obstacles.isEmpty else {
             let list = obstacles.map { "\n  \($0.text)\($0.remedy.isEmpty ? "" : "\n    \($0.remedy)")" }.joined()
-            throw CommandError(.unsafe, "nothing was changed, because of this:\(list)")
+            throw CommandError(.unsafe, "nothing was changed, because of these problems:\(list)")
         }
         if present == nil {
             let stored = try await context.client.create(cluster)
@@ -174,11 +178,11 @@ struct Adopt: ControllerCommand {
         do {
             let cluster = try await context.client.get(EtcdCluster.self, self.name)
             guard let adopt = cluster.spec.bootstrap?.adopt, cluster.metadata.deletionTimestamp == nil else {
-                throw CommandError(.usage, "there is a cluster \(self.name) already: choose another name")
+                throw CommandError(.usage, "a cluster named \(self.name) already exists: choose another name")
             }
             guard adopt.clusterID == nil else {
-                let state = adopt.clusterID == old.id ? "this cluster was approved before" : "it is for another cluster"
-                throw CommandError(.unsafe, "\(cluster.reference): \(state). See how it is:  quorate describe \(self.name)")
+                let state = adopt.clusterID == old.id ? "this adoption was already approved" : "it is for another cluster"
+                throw CommandError(.unsafe, "\(cluster.reference): \(state). To see its state:  quorate describe \(self.name)")
             }
             return cluster
         } catch let error as RefusedRequest where error.code == 404 {
@@ -188,19 +192,19 @@ struct Adopt: ControllerCommand {
 
     private func propose(_ cluster: EtcdCluster, _ obstacles: [AdoptionFinding], in context: Context) async throws {
         let style = context.terminal.style
-        context.print(["", style.paint("The spec that matches", .bold)])
+        context.print(["", style.paint("Matching spec", .bold)])
         context.print(AdoptionView.spec(cluster).split(separator: "\n").map { "  \($0)" })
         guard obstacles.isEmpty else {
-            throw CommandError(.unsafe, "nothing was changed. Clear what is in the way, then run this again.")
+            throw CommandError(.unsafe, "nothing was changed. Fix the problems above, then run the command again.")
         }
         context.print("")
         do {
             let plan = try await context.client.plan(cluster)
             context.print(PlanView.lines(plan, of: self.name, now: context.now, style: style))
         } catch let error as RefusedRequest {
-            throw CommandError(.unsafe, "nothing was changed, and the controller would not take this spec: \(error.message)")
+            throw CommandError(.unsafe, "nothing was changed, and the controller would reject this spec: \(error.message)")
         }
-        throw CommandError.preview("Nothing was changed. To go on, give the same command with --approve.")
+        throw CommandError.preview("Nothing was changed. To continue, run the same command with --approve.")
     }
 
     private static func outlook(_ name: String) -> String {

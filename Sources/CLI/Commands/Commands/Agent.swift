@@ -16,91 +16,95 @@ internal import WALArchive
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent",
-        abstract: "Run members on this machine for a controller on another.",
+        abstract: "Run members on this host for a controller on another host.",
         discussion: """
-            `quorate host token`, at the controller, prints the command with which a machine joins. After that, quorate agent \
-            with the same --data-dir is enough. Members outlive the agent. While no controller calls, it starts members again \
-            that end.
+            Run `quorate host token` on the controller's host to get the command that joins this host. After joining, `quorate \
+            agent` needs only the same --data-dir.
+
+            Members keep running when the agent exits. While the controller is unreachable, the agent restarts members that \
+            exit.
 
             Examples:
               quorate agent --join 10.0.0.10:7301 --token TOKEN --label zone=b
               quorate agent
-
-            In a pod of Kubernetes the controller itself runs it, with --identity and --address.
             """)
 
-    @Option(name: .long, help: ArgumentHelp("Where the controller takes in machines.", valueName: "host:port"))
+    @Option(name: .long, help: ArgumentHelp("The controller's --join-listen address.", valueName: "host:port"))
     var join: String?
 
-    @Option(name: .long, help: ArgumentHelp("From quorate host token; good for a day.", valueName: "token"))
+    @Option(name: .long, help: ArgumentHelp("A token from `quorate host token`. It is valid for one day.", valueName: "token"))
     var token: String?
 
-    @Flag(name: .long, help: "Join, and leave it to a service to run the agent: systemctl enable --now quorate-agent.")
+    @Flag(name: .long, help: "Join and exit, so that a service can run the agent: systemctl enable --now quorate-agent.")
     var joinOnly = false
 
     @Option(
-        name: .long, help: ArgumentHelp("Where the agent keeps its own files and all members' data.", valueName: "dir"),
+        name: .long, help: ArgumentHelp("The directory for the agent's files and the members' data.", valueName: "dir"),
         completion: .directory)
     var dataDir = "/var/lib/quorate"
 
-    @Option(name: .long, help: ArgumentHelp("What the machine is called; its host name when left out.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("The name of this host. The default is its hostname.", valueName: "name"))
     var name: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The address at which the controller, clients and other members reach this machine; the one that the controller "
-                + "sees when left out.", valueName: "address"))
+            "The address at which the controller, clients and other members reach this host. The default is the "
+                + "address that the controller sees.", valueName: "address"))
     var host: String?
 
-    @Option(name: .long, help: ArgumentHelp("Where the agent listens.", valueName: "port"))
+    @Option(name: .long, help: ArgumentHelp("The port that the agent listens on.", valueName: "port"))
     var port = 7302
 
     @Option(
-        name: .long, help: ArgumentHelp("What spec.runtime.hosts.spreadBy looks at, such as zone=b.", valueName: "key=value"))
+        name: .long, help: ArgumentHelp("A label for spec.runtime.hosts.spreadBy, such as zone=b.", valueName: "key=value"))
     var label: [String] = []
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "In a pod: the directory of its Secret, with agent.crt, agent.key and ca.crt. The member ends with the agent.",
+            "In a pod: the directory of its Secret, with agent.crt, agent.key and ca.crt. The member exits with the agent.",
             valueName: "dir"),
         completion: .directory)
     var identity: String?
 
-    @Option(name: .long, help: ArgumentHelp("In a pod: the name at which it is reached.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("In a pod: its DNS name.", valueName: "name"))
     var address: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "In a pod: the address on which the agent and its member listen; all when left out.", valueName: "address"))
+            "In a pod: the address that the agent and its member listen on. The default is all addresses.", valueName: "address"
+        ))
     var listen: String?
 
     @Option(
         name: .customLong("cluster-uid"),
         help: ArgumentHelp(
-            "In a pod: the cluster whose member may start there; other data on its volume is left alone.", valueName: "uid"))
+            "In a pod: the uid of the cluster whose member may start there. Other data on the volume is not touched.",
+            valueName: "uid"))
     var clusterUID: String?
 
-    @Flag(name: .long, help: "In a pod: only serve the files there, and run no member.")
+    @Flag(name: .long, help: "In a pod: only serve the volume's files, and run no member.")
     var onlyRead = false
 
     func validate() throws {
         guard !self.onlyRead || self.identity != nil else { throw ValidationError("--only-read needs --identity") }
         guard self.clusterUID == nil || self.identity != nil else { throw ValidationError("--cluster-uid needs --identity") }
         guard (self.identity == nil) == (self.address == nil), self.listen == nil || self.identity != nil else {
-            throw ValidationError("--identity and --address are given together, and --listen only with them")
+            throw ValidationError("--identity and --address must be given together, and --listen requires them")
         }
         if let address = self.address {
             guard HostAndPort("\(HostAndPort(host: address, port: self.port))") != nil else {
                 throw ValidationError("--address takes a name, such as orders-1.orders.default.svc")
             }
             guard self.join == nil, self.host == nil, self.name == nil, self.label.isEmpty else {
-                throw ValidationError("--join, --name, --host and --label are for machines that join, not with --identity")
+                throw ValidationError("--join, --name, --host and --label cannot be combined with --identity")
             }
         }
-        guard (self.join == nil) == (self.token == nil) else { throw ValidationError("--join and --token are given together") }
+        guard (self.join == nil) == (self.token == nil) else {
+            throw ValidationError("--join and --token must be given together")
+        }
         guard !self.joinOnly || self.join != nil else { throw ValidationError("--join-only needs --join and --token") }
         guard self.label.allSatisfy({ $0.split(separator: "=", omittingEmptySubsequences: false).count == 2 }) else {
             throw ValidationError("--label takes KEY=VALUE")
@@ -125,8 +129,8 @@ struct AgentCommand: AsyncParsableCommand {
                 throw CommandError(
                     .usage,
                     """
-                    this machine has not joined a controller: there is no identity in \(directory)
-                      At the controller:  quorate host token
+                    this host has not joined a controller: there is no identity in \(directory)\n  On the controller's host, \
+                    run:  quorate host token
                     """)
             }
             let log = Logger(label: "quorate") { label in
@@ -174,8 +178,8 @@ struct AgentCommand: AsyncParsableCommand {
     static func cannotListen(on address: String, _ code: CInt) -> String {
         let reason =
             switch code {
-            case EADDRINUSE: "another agent, or another program, listens there"
-            case EADDRNOTAVAIL: "this machine does not have that address now; if its address changed for good, join again"
+            case EADDRINUSE: "another agent or program is listening there"
+            case EADDRNOTAVAIL: "this host does not have that address; if its address has changed permanently, join again"
             default: unsafe String(cString: strerror(code))
             }
         return "cannot listen on \(address): \(reason)"

@@ -6,12 +6,12 @@ internal import YAML
 
 struct Apply: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Create or change objects from specs.",
+        abstract: "Create or update objects from spec files.",
         discussion: """
-            Checks every file first. A file with an error is skipped as a whole; the others are applied.
+            All files are validated first. A file with an error is skipped entirely, and the others are applied.
 
-            Where an object of the same name is still being deleted, the command waits until it is gone, and then makes the \
-            new one.
+            If an object of the same name is still being deleted, the command waits for the deletion, and then creates the new \
+            object.
 
             Examples:
               quorate apply -f orders.yaml
@@ -21,7 +21,8 @@ struct Apply: ControllerCommand {
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
-        help: ArgumentHelp("A file or a directory of specs; - is standard input.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("A spec file, a directory of spec files, or - for standard input.", valueName: "file"),
+        completion: .file())
     var files: [String]
 
     @Option(
@@ -115,13 +116,13 @@ struct Apply: ControllerCommand {
         var (seen, said) = (old, "")
         while true {
             let obstacle = (seen as? EtcdCluster)?.deletionObstacle.map {
-                ". That waits: \($0.reason); until \($0.unblockedWhen)"
+                ". The deletion is blocked: \($0.reason); until \($0.unblockedWhen)"
             }
-            let text = "\(old.reference) is being deleted; the new one is made once it is gone\(obstacle ?? "")\n"
+            let text = "\(old.reference) is being deleted; the new one will be created afterwards\(obstacle ?? "")\n"
             if text != said { context.note(text) }
             said = text
             guard context.clock.uptime() < deadline else {
-                throw StillThere(message: "is still being deleted, and was not applied: apply it again when it is gone")
+                throw StillThere(message: "is still being deleted, and was not applied: apply it again after the deletion")
             }
             try await context.clock.sleep(for: .milliseconds(500))
             do {
@@ -145,6 +146,6 @@ struct Apply: ControllerCommand {
         _ = try await context.client.replace(cluster)
         context.print("\(old.reference) configured")
         throw StillThere(
-            message: "is being deleted, from now on with deletionPolicy \(policy.rawValue): for a new one apply the file again")
+            message: "is being deleted, now with deletionPolicy \(policy.rawValue): to create a new one, apply the file again")
     }
 }

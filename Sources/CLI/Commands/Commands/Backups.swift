@@ -7,10 +7,10 @@ internal import YAML
 struct BackupsCommand: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "backups",
-        abstract: "Show what a cluster can be restored from, for how long, and how.",
+        abstract: "List a cluster's backups and its recovery window.",
         discussion: """
-            Lists each snapshot with the retention rules that keep it and until when they do, the times that can be restored \
-            with their gaps, and the commands that restore. It changes nothing.
+            Lists each snapshot with the retention rules that keep it, the points in time that can be restored and any gaps, \
+            and the commands to restore them. Changes nothing.
 
             Examples:
               quorate backups orders

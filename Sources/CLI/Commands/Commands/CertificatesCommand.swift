@@ -9,10 +9,10 @@ internal import Resources
 struct CertificatesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certificates",
-        abstract: "Get a certificate for a client, or replace a cluster's certificate authority.",
+        abstract: "Issue a client certificate, or rotate a cluster's CA.",
         discussion: """
-            Clusters whose spec has tls: {} get their certificates from the controller, which renews them. Clients get theirs \
-            here.
+            If a cluster's spec has tls: {}, the controller issues and renews its certificates. Use these commands for its \
+            clients.
 
             Examples:
               quorate certificates client orders
@@ -23,29 +23,34 @@ struct CertificatesCommand: AsyncParsableCommand {
 struct ClientCertificateCommand: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "client",
-        abstract: "Write the files that a client needs, and print how to use them.",
+        abstract: "Write a client certificate and key, and print how to use them.",
         discussion: """
-            Writes ca.crt, client.crt and client.key. The key is made here and does not leave this machine. The certificate \
-            lasts as long as spec.tls.certificateLifetime says; run the command again before it ends. A client that reads \
-            the files for each connection, as etcdctl and Go's clients do, goes on without a restart.
+            Writes ca.crt, client.crt and client.key. The key is generated locally, and never leaves this host. The \
+            certificate is valid for spec.tls.certificateLifetime; run the command again before it expires. Clients that read \
+            the files for each connection, such as etcdctl and the Go client, need no restart.
 
             Examples:
               quorate certificates client orders
               quorate certificates client orders --user alice --output /etc/orders-client
-              quorate certificates client orders --no-common-name --output ./gateway-client
+              quorate certificates client orders --no-common-name \\
+                --output ./gateway-client
             """)
 
     @Argument(help: "The cluster's name.", completion: .names(.clusters))
     var name: String
 
-    @Option(name: .long, help: ArgumentHelp("The certificate's common name; with etcd's auth, the user.", valueName: "name"))
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The certificate's common name, which is the user if authentication is enabled.", valueName: "name"))
     var user = "client"
 
-    @Flag(name: .long, help: "Issue a certificate without a common name, as etcd's JSON gateway requires with users.")
+    @Flag(
+        name: .long,
+        help: "Issue a certificate without a common name, which etcd's JSON gateway requires if authentication is enabled.")
     var noCommonName = false
 
     @Option(
-        name: .long, help: ArgumentHelp("Where to write; ./NAME-client when left out.", valueName: "dir"),
+        name: .long, help: ArgumentHelp("The directory to write to. The default is ./NAME-client.", valueName: "dir"),
         completion: .directory)
     var output: String?
 
@@ -80,14 +85,14 @@ struct ClientCertificateCommand: ControllerCommand {
 struct RotateAuthority: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "rotate",
-        abstract: "Replace a cluster's certificate authority now.",
+        abstract: "Rotate a cluster's CA now.",
         discussion: """
-            The controller does this by itself long before an authority ends. Members first learn to trust a new authority, \
-            one at a time; then it issues their certificates; the old one is trusted until all that it issued has expired. \
-            `quorate describe ec NAME` shows how far it is.
+            The controller rotates a CA automatically, long before it expires. First the members are made to trust the new CA, \
+            one at a time. Then the new CA issues their certificates. The old CA stays trusted until every certificate that it \
+            issued has expired. `quorate describe ec NAME` shows the progress.
 
-            Clients need new files right away, by `quorate certificates client NAME`: those from before do not know the new \
-            authority. By itself the controller gives them the time to renew their files.
+            After this command, clients need new files at once, from `quorate certificates client NAME`, because their old \
+            files do not trust the new CA. An automatic rotation gives clients time to renew their files.
 
             Examples:
               quorate certificates rotate orders
@@ -101,12 +106,12 @@ struct RotateAuthority: ControllerCommand {
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
         guard let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) else {
-            throw CommandError(.failed, "\(self.name) has no certificate authority that the controller manages")
+            throw CommandError(.failed, "\(self.name) has no CA that the controller manages")
         }
         _ = try await context.client.patch(
             EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(rotateAuthorityAnnotation)":"\#(signer.id)"}}}"#)
         context.print(
-            "\(cluster.reference): another authority takes the place of \(signer.id), member by member; to follow it:  "
+            "\(cluster.reference): the CA \(signer.id) is being replaced, one member at a time; to watch it:  "
                 + "quorate describe ec \(self.name)")
     }
 }

@@ -7,17 +7,17 @@ internal import ServiceLifecycle
 
 struct Dashboard: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show clusters in a browser, as they change.",
+        abstract: "Show a live dashboard of the clusters in a browser.",
         discussion: """
-            Serves one page on this machine until Ctrl-C, and prints its address. Anyone with the address can see everything, \
-            but change nothing.
+            Serves a read-only page on this host until Ctrl-C, and prints its URL. Anyone with the URL can see everything on \
+            it.
 
             Examples:
               quorate dashboard
               ssh -t -L 7400:127.0.0.1:7400 HOST quorate dashboard --port 7400
             """)
 
-    @Option(name: .long, help: "The port on 127.0.0.1; by default one that is free.")
+    @Option(name: .long, help: "The port on 127.0.0.1. The default is any free port.")
     var port: UInt16 = 0
 
     @OptionGroup var server: ServerOptions
@@ -35,7 +35,7 @@ struct Dashboard: ControllerCommand {
             throw CommandError(.failed, "cannot listen on port \(self.port) of 127.0.0.1: \(error)")
         }
         context.print("http://127.0.0.1:\(addresses.first?.port ?? 0)/\(site.token)/")
-        context.note("Open this address in a browser. Ctrl-C ends it.\n")
+        context.note("Open this URL in a browser. Press Ctrl-C to stop.\n")
         try? await gracefulShutdown()
         await server.shutdown(grace: .zero)
     }

@@ -6,15 +6,16 @@ internal import Resources
 
 struct Delete: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Delete a cluster or another object, or all objects in a file.",
+        abstract: "Delete clusters or other objects, by name or from a file.",
         discussion: """
-            Deleting a cluster stops its members. spec.deletionPolicy decides about their data: Retain keeps it, \
-            SnapshotThenDelete takes a last snapshot and then removes it, Delete removes it. The command asks first, unless \
-            --yes is given. An object that stands in a file of `quorate run` does not come back by itself: only once that file \
-            says something else.
+            Deleting a cluster stops its members. spec.deletionPolicy determines what happens to their data: Retain keeps it, \
+            SnapshotThenDelete takes a final snapshot and then removes it, and Delete removes it. The command asks for \
+            confirmation unless --yes is given.
 
-            The command waits until the members have ended and the object is gone. Breaking it off, or --timeout, does not end \
-            the deletion.
+            A deleted object is not re-created from a file that `quorate run` watches until that file changes.
+
+            The command waits until the members have stopped and the object is deleted. Ctrl-C and --timeout do not cancel the \
+            deletion.
 
             Examples:
               quorate delete ec orders
@@ -24,7 +25,7 @@ struct Delete: ControllerCommand {
             """)
 
     @Argument(
-        help: "ec, es, er, ed or eh, or a longer name of the same; or one object as ec/orders.", completion: .names(.kinds()))
+        help: "A kind (ec, es, er, ed, eh, or its full name), or KIND/NAME.", completion: .names(.kinds()))
     var kind: String?
 
     @Argument(help: "The names of the objects, after their kind.", completion: .names(.ofKind))
@@ -32,15 +33,15 @@ struct Delete: ControllerCommand {
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
-        help: ArgumentHelp("Delete the objects in this file or directory of specs; - is standard input.", valueName: "file"),
+        help: ArgumentHelp("Delete the objects in this spec file or directory, or - for standard input.", valueName: "file"),
         completion: .file())
     var files: [String] = []
 
-    @Flag(name: [.short, .long], help: "Do not ask.")
+    @Flag(name: [.short, .long], help: "Do not ask for confirmation.")
     var yes = false
 
     @Option(
-        name: .long, help: ArgumentHelp("Whether to wait until it is gone; --wait=false does not.", valueName: "true|false"))
+        name: .long, help: ArgumentHelp("Whether to wait until the object is deleted.", valueName: "true|false"))
     var wait = true
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 10m.", valueName: "time"))
@@ -50,7 +51,7 @@ struct Delete: ControllerCommand {
 
     func validate() throws {
         guard (self.kind == nil) != self.files.isEmpty else {
-            throw ValidationError("Say what to delete: quorate delete ec/NAME, or quorate delete -f FILE.")
+            throw ValidationError("Specify what to delete: quorate delete ec/NAME, or quorate delete -f FILE.")
         }
         if let kind { _ = try ObjectName.all(kind, self.names) }
     }
@@ -99,11 +100,12 @@ struct Delete: ControllerCommand {
         let meaning = ([Self.meaning(of: object)] + [file].compactMap(\.self)).joined(separator: "\n")
         if !self.yes {
             guard let ask = context.ask else {
-                throw CommandError(.unsafe, "\(meaning)\n  There is no terminal to ask on: --yes deletes without asking.")
+                throw CommandError(
+                    .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --yes to delete without one.")
             }
-            let response = ask("\(meaning)\nType the name to go on: ")
+            let response = ask("\(meaning)\nType the name to confirm: ")
             guard response == name else {
-                throw CommandError(.unsafe, "nothing was deleted: that was not \"\(name)\"")
+                throw CommandError(.unsafe, "nothing was deleted: you did not type \"\(name)\"")
             }
         }
         try await context.client.delete(object)
@@ -135,8 +137,8 @@ struct Delete: ControllerCommand {
     /// What becomes of the file that the object stands in; nil where there is none.
     static func file(of object: some NamedObject) -> String? {
         guard let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]) else { return nil }
-        return "Its file \(note.file) stays. \(object.reference) does not come back by itself until that file changes; "
-            + "quorate apply -f \(note.file) makes it again."
+        return "Its file \(note.file) is kept. \(object.reference) is not re-created until that file changes, or you "
+            + "run: quorate apply -f \(note.file)"
     }
 
     /// What deleting an object does, in a sentence.
@@ -147,8 +149,8 @@ struct Delete: ControllerCommand {
         let fate =
             switch cluster.spec.deletionPolicy {
             case .retain: "keep their data (deletionPolicy Retain)"
-            case .snapshotThenDelete: "take a last snapshot, then delete their data (deletionPolicy SnapshotThenDelete)"
-            case .delete: "delete their data for good (deletionPolicy Delete)"
+            case .snapshotThenDelete: "take a final snapshot, then delete their data (deletionPolicy SnapshotThenDelete)"
+            case .delete: "delete their data permanently (deletionPolicy Delete)"
             }
         let members = Human.count(cluster.status.members.count, "member")
         return "This will stop \(members) of cluster \"\(cluster.metadata.name)\" and \(fate)."

@@ -4,7 +4,7 @@ internal import Resources
 
 struct Describe: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show one object in full; a cluster with members, conditions, what is under way or blocked, events, backups.",
+        abstract: "Show an object in detail: for a cluster, its members, conditions, operations, backups and events.",
         discussion: """
             Examples:
               quorate describe orders
@@ -14,7 +14,7 @@ struct Describe: ControllerCommand {
             """)
 
     @Argument(
-        help: "A cluster's name; or ec, es, er, ed or eh, or a longer name of the same; or both, as ec/orders.",
+        help: "A cluster's name, a kind (ec, es, er, ed, eh, or its full name), or KIND/NAME.",
         completion: .names(.kindsAndClusters))
     var kind: String
 

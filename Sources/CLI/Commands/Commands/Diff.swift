@@ -11,28 +11,28 @@ struct DiffCommand: ParsableCommand {
         commandName: "diff",
         abstract: "Show how keys differ between two snapshots or data directories, or two revisions of one.",
         discussion: """
-            Each side is a snapshot, a database, or a data directory, as a path, file:// or s3:// URI; @REVISION selects an \
-            earlier revision of it. The sources are not changed: a log that goes further than its database is applied to a \
-            copy in a temporary directory.
+            Each side is a snapshot, a database or a data directory, given as a path or as a file:// or s3:// URI. Append \
+            @REVISION to select an earlier revision. The sources are not changed: WAL entries that are newer than the database \
+            are applied to a temporary copy.
 
-            --as-writes prints transactions for the running cluster, whose state is --to: they bring back the keys that \
-            --from has and --to has not. Keys that are there stay as they are, with whatever was written to them since; a \
-            key whose lease has ended stays away. --undo takes back every difference instead: changed keys get their old \
-            values, and new keys are deleted.
+            --as-writes prints transactions for a running cluster whose current state is --to. They restore the keys that \
+            --from has and --to lacks. Existing keys are not changed, and keys whose lease has expired are skipped. With \
+            --undo, they revert every difference: changed keys get their old values, and new keys are deleted.
 
-            Each key gets one line of JSON for POST /v3/kv/txn. A transaction does nothing if its key was changed after \
-            --to, so that nothing newer is overwritten. For a cluster that a controller runs, \
-            `quorate restore NAME --prefix PREFIX` does all of this.
+            Each key gets one line of JSON for POST /v3/kv/txn. A transaction does nothing if its key has changed since --to, \
+            so newer writes are never overwritten. For a cluster that a controller manages, `quorate restore NAME --prefix \
+            PREFIX` does all of this.
 
             Examples:
               quorate diff --from monday.db --to tuesday.db --prefix /registry/pods/
               quorate diff --from ./data/m1@4711 --to ./data/m1
               quorate diff --from now.db@4711 --to now.db --prefix /config/ --as-writes |
-                while read -r txn; do curl -s http://127.0.0.1:2379/v3/kv/txn -d "$txn"; done
+                while read -r txn; do curl -s http://127.0.0.1:2379/v3/kv/txn -d \\
+                "$txn"; done
             """)
 
     @Option(
-        name: .long, help: ArgumentHelp("The earlier state, or the good one.", valueName: "path[@revision]"),
+        name: .long, help: ArgumentHelp("The earlier state, or the one to return to.", valueName: "path[@revision]"),
         completion: .file())
     var from: String
 
@@ -42,13 +42,13 @@ struct DiffCommand: ParsableCommand {
     @Option(name: .long, help: ArgumentHelp("Only keys with this prefix.", valueName: "prefix"))
     var prefix: String?
 
-    @Flag(name: .long, help: "Print the transactions that bring back the keys that are missing at --to.")
+    @Flag(name: .long, help: "Print transactions that restore the keys that --to lacks.")
     var asWrites = false
 
-    @Flag(name: .long, help: "With --as-writes: also set changed keys back, and delete the keys that are new.")
+    @Flag(name: .long, help: "With --as-writes: also revert changed keys, and delete new keys.")
     var undo = false
 
-    @Flag(name: .long, help: "With --as-writes: also bring back keys whose lease has ended, without a lease.")
+    @Flag(name: .long, help: "With --as-writes: also restore keys whose lease has expired, without a lease.")
     var endedLeases = false
 
     @Flag(name: .long, help: "Print JSON.")
@@ -56,7 +56,7 @@ struct DiffCommand: ParsableCommand {
 
     func validate() throws {
         guard self.asWrites || !(self.undo || self.endedLeases) else {
-            throw ValidationError("--undo and --ended-leases say what --as-writes prints; give it too.")
+            throw ValidationError("--undo and --ended-leases require --as-writes.")
         }
     }
 

@@ -12,15 +12,16 @@ internal import YAML
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
-        abstract: "Practise a bad day on a copy of a cluster, and measure it.",
+        abstract: "Run a failure drill on a copy of a cluster, and measure the recovery.",
         discussion: """
-            The copy begins with the cluster's newest snapshot, and has its spec. Clients write, read and watch; then \
-            something happens, and the cluster recovers. The command measures how long nobody could write or read, looks for \
-            each acknowledged write afterwards, and writes an HTML report. The copy and its data are removed.
+            The copy has the cluster's spec, and starts from its newest snapshot. While clients write, read and watch, the \
+            drill injects a failure or a change, and waits for the cluster to recover. It measures how long writes and reads \
+            were unavailable, checks that every acknowledged write survived, and writes an HTML report. The copy and its data \
+            are then removed.
 
-            The code is 0 when the drill kept to its objectives, and 1 when not. The cluster recovers within 30 s, no write \
-            and no read waits longer than 2 s (where writes are refused until then: 30 s), and no acknowledged write is \
-            lost. A file of kind EtcdDrill sets other objectives, joins steps, and takes a schedule.
+            Exits with 0 if the drill met its objectives, and with 1 otherwise. By default the cluster must recover within 30 \
+            s, no write or read may wait longer than 2 s (30 s in scenarios that refuse writes until the recovery), and no \
+            acknowledged write may be lost. An EtcdDrill can set other objectives, several steps and a schedule.
 
             Examples:
               quorate drill --list
@@ -31,7 +32,7 @@ struct DrillCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: ArgumentHelp("Scenarios, and then the name of a running controller's cluster.", valueName: "scenario"),
+        help: ArgumentHelp("One or more scenarios, followed by the name of a cluster.", valueName: "scenario"),
         completion: .names(.scenariosAndClusters))
     var words: [String] = []
 
@@ -40,13 +41,13 @@ struct DrillCommand: AsyncParsableCommand {
         help: ArgumentHelp("A file with the cluster's spec, an EtcdDrill, or both.", valueName: "file"), completion: .file())
     var files: [String] = []
 
-    @Flag(name: .long, help: "Explain each scenario.")
+    @Flag(name: .long, help: "List and explain the scenarios.")
     var list = false
 
-    @Flag(name: .long, help: "Use the cluster itself, not a copy. Refused where data or quorum could be lost.")
+    @Flag(name: .long, help: "Run on the cluster itself, not on a copy. Refused if data or quorum could be lost.")
     var live = false
 
-    @Flag(name: [.short, .long], help: "Do not ask before a live drill.")
+    @Flag(name: [.short, .long], help: "Do not ask for confirmation before a live drill.")
     var yes = false
 
     @Flag(name: .long, help: "Print the report as JSON on standard output.")
@@ -54,7 +55,7 @@ struct DrillCommand: AsyncParsableCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Where to write the HTML report; by default a new file in ./drills.", valueName: "file"),
+        help: ArgumentHelp("Where to write the HTML report. The default is a new file in ./drills.", valueName: "file"),
         completion: .file())
     var report: String?
 

@@ -7,9 +7,9 @@ struct Endpoints: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Print the URLs that a cluster's clients connect to.",
         discussion: """
-            Prints the client URLs of the members that are ready, the leader first, on one line, separated by commas: what \
-            etcdctl's --endpoints and client libraries take. Where they begin with https, clients need a certificate: \
-            `quorate certificates client NAME` writes it. When no member is ready it prints nothing and ends with code 1.
+            Prints the client URLs of the ready members, comma-separated and with the leader first, as etcdctl's --endpoints \
+            and client libraries expect them. For https URLs, clients need a certificate from `quorate certificates client \
+            NAME`. If no member is ready, the command prints nothing and exits with code 1.
 
             Examples:
               quorate endpoints orders
@@ -28,8 +28,8 @@ struct Endpoints: ControllerCommand {
             throw CommandError(
                 .failed,
                 """
-                no member of \(self.name) is ready; the cluster's phase is \(cluster.status.phase.rawValue)
-                  See why:  quorate describe ec \(self.name)
+                no member of \(self.name) is ready; the cluster's phase is \(cluster.status.phase.rawValue)\n  To see why:  \
+                quorate describe ec \(self.name)
                 """)
         }
         context.print(urls.joined(separator: ","))
@@ -37,10 +37,10 @@ struct Endpoints: ControllerCommand {
             context.note(
                 tls.client == nil
                     ? "Clients need a certificate. To get one:  quorate certificates client \(self.name)\n"
-                    : "Clients need a certificate by an authority in spec.tls.client.caFile.\n")
+                    : "Clients need a certificate signed by a CA in spec.tls.client.caFile.\n")
         }
         if let auth = cluster.spec.auth, context.terminal.isTerminal {
-            context.note("Clients need a user: etcdctl --user root asks for the password in \(auth.place).\n")
+            context.note("Clients must authenticate: etcdctl --user root prompts for the password in \(auth.place).\n")
         }
     }
 

@@ -6,10 +6,10 @@ internal import Resources
 
 struct Get: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List clusters, snapshots, restores, drills, hosts and events, or show one object.",
+        abstract: "List clusters, snapshots, restores, drills, hosts or events.",
         discussion: """
-            Kinds: ec (etcdclusters), es (etcdsnapshots), er (etcdrestores), ed (etcddrills), eh (etcdhosts). Without one, \
-            all kinds are listed that have objects. Events are what happened in the last hour, the latest last.
+            Kinds: ec (etcdclusters), es (etcdsnapshots), er (etcdrestores), ed (etcddrills), eh (etcdhosts) and events. \
+            Without a kind, all objects are listed. Events are kept for an hour, and listed with the latest last.
 
             Examples:
               quorate get
@@ -40,13 +40,13 @@ struct Get: ControllerCommand {
             case _ where word.hasPrefix("jsonpath="): return .path(try ValuePath(String(word.dropFirst(9))))
             default:
                 let near = OneTimeRequests.nearest(word, in: Self.words).map { "did you mean \($0)?" }
-                throw ValidationError(near ?? "there are name, wide, yaml, json and jsonpath={.status.phase}")
+                throw ValidationError(near ?? "use name, wide, yaml, json or jsonpath={.status.phase}")
             }
         }
     }
 
     @Argument(
-        help: "ec, es, er, ed or eh, or a longer name; several with commas, or one object as ec/orders; or events.",
+        help: "A kind (ec, es, er, ed, eh, events, or its full name), several kinds with commas, or KIND/NAME.",
         completion: .names(.kinds(and: EventList.words)))
     var kind: String?
 
@@ -64,10 +64,10 @@ struct Get: ControllerCommand {
         completion: .list(Output.words), transform: Output.read)
     var output: Output?
 
-    @Flag(name: [.short, .long], help: "Keep showing changes until Ctrl-C.")
+    @Flag(name: [.short, .long], help: "Watch for changes until Ctrl-C.")
     var watch = false
 
-    @Flag(name: .long, help: "Leave out the first line of tables.")
+    @Flag(name: .long, help: "Omit table headers.")
     var noHeaders = false
 
     @Flag(name: [.customShort("A"), .long], help: "List the objects of all namespaces.")
@@ -75,7 +75,7 @@ struct Get: ControllerCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("For events: only those since a time, or since 10m for ten minutes ago.", valueName: "time"),
+        help: ArgumentHelp("For events: only those since a time, or since a duration ago, such as 10m.", valueName: "time"),
         transform: { try TimeSpan.moment($0, now: SystemClock().now()) })
     var since: Timestamp?
 
@@ -112,10 +112,10 @@ struct Get: ControllerCommand {
         let target = try ObjectTarget(self.kind, self.name)
         guard self.selector == nil || target.name == nil else { throw ValidationError("Give either a name or -l, not both.") }
         guard !self.watch || target.kinds.count == 1 else {
-            throw ValidationError("--watch follows one kind, such as: quorate get ec --watch")
+            throw ValidationError("--watch takes one kind, as in: quorate get ec --watch")
         }
         guard !self.allNamespaces || target.name == nil && !self.watch else {
-            throw ValidationError("-A lists all namespaces; to watch, or for one object, name its namespace with -n instead.")
+            throw ValidationError("-A cannot be combined with a name or --watch: select a namespace with -n instead.")
         }
     }
 

@@ -6,15 +6,16 @@ internal import Resources
 
 struct HostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "host", abstract: "Let another machine join, to run members.", subcommands: [HostToken.self])
+        commandName: "host", abstract: "Join other hosts to the controller, to run members on them.",
+        subcommands: [HostToken.self])
 }
 
 struct HostToken: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "token",
-        abstract: "Print the command with which machines join; it is good for a day.",
+        abstract: "Print the command that joins a host. Its token is valid for one day.",
         discussion: """
-            The controller must run with --join-listen. `quorate get hosts` lists the machines that joined.
+            The controller must run with --join-listen. `quorate get hosts` lists the joined hosts.
 
             Examples:
               quorate host token
@@ -29,55 +30,55 @@ struct HostToken: ControllerCommand {
 
 struct Cordon: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Place no new members on a machine.",
+        abstract: "Stop placing new members on a host.",
         discussion: """
             Examples:
               quorate cordon b
             """)
 
-    @Argument(help: "The machine's name.", completion: .names(.hosts))
+    @Argument(help: "The host's name.", completion: .names(.hosts))
     var name: String
 
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
         let host = try await context.client.patch(EtcdHost.self, self.name, #"{"spec":{"unschedulable":true}}"#)
-        context.print("\(host.reference) cordoned; undo it with:  quorate uncordon \(self.name)")
+        context.print("\(host.reference) cordoned; to undo it:  quorate uncordon \(self.name)")
     }
 }
 
 struct Uncordon: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let a machine have new members again.",
+        abstract: "Allow new members on a host again.",
         discussion: """
             Examples:
               quorate uncordon b
             """)
 
-    @Argument(help: "The machine's name.", completion: .names(.hosts))
+    @Argument(help: "The host's name.", completion: .names(.hosts))
     var name: String
 
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
         let host = try await context.client.patch(EtcdHost.self, self.name, #"{"spec":{"unschedulable":false,"drain":false}}"#)
-        context.print("\(host.reference) takes members again")
+        context.print("\(host.reference) uncordoned")
     }
 }
 
 struct Drain: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Move a machine's members elsewhere, and keep new ones away.",
+        abstract: "Cordon a host, and move its members to other hosts.",
         discussion: """
-            For each member another one joins first, on a free machine, so that no cluster loses margin. The command waits \
-            until the machine is empty; ending it stops nothing.
+            Each member is replaced by one that first joins on another host, so that no cluster loses fault tolerance. The \
+            command waits until the host is empty. Ctrl-C does not cancel the drain.
 
             Examples:
               quorate drain b
               quorate drain b --timeout 30m
             """)
 
-    @Argument(help: "The machine's name.", completion: .names(.hosts))
+    @Argument(help: "The host's name.", completion: .names(.hosts))
     var name: String
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 90s or 10m. 0 does not wait.", valueName: "time"))
@@ -100,6 +101,6 @@ struct Drain: ControllerCommand {
         }
         guard self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
         throw CommandError(
-            .failed, "\(self.name) still has \(Human.count(last, "member")); what they wait for:  quorate describe ec NAME")
+            .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe ec NAME")
     }
 }

@@ -8,11 +8,11 @@ internal import YAML
 struct InspectCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "inspect",
-        abstract: "Show what is in a snapshot or a data directory.",
+        abstract: "Show the contents of a snapshot or a data directory.",
         discussion: """
-            Reads files of etcd with no etcd running, and changes nothing: members, revisions, indexes and terms, leases, \
-            sizes by prefix, the log's segments, and what is damaged and where. With --entries, the log's entries; with \
-            --entries --json, a JSON object on each line.
+            Reads etcd's files without a running etcd, and changes nothing. Shows members, revisions, indexes and terms, \
+            leases, sizes by prefix, WAL segments, and any damage with its location. With --entries, it lists the WAL entries; \
+            with --entries --json, one JSON object per line.
 
             Examples:
               quorate inspect ./data/orders-1
@@ -22,14 +22,14 @@ struct InspectCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "A snapshot, a database, a data directory, or a directory of *.wal; a path, file:// or s3:// URI.",
+        help: "A snapshot, a database, a data directory or a directory of *.wal files, as a path or a file:// or s3:// URI.",
         completion: .file(), transform: { try Files.local($0) })
     var path: String
 
-    @Option(name: .long, help: ArgumentHelp("Sum up sizes by this many parts of keys.", valueName: "parts"))
+    @Option(name: .long, help: ArgumentHelp("Group sizes by this many path segments of the keys.", valueName: "parts"))
     var prefixDepth = 2
 
-    @Flag(name: .long, help: "Show the log's entries.")
+    @Flag(name: .long, help: "List the WAL entries.")
     var entries = false
 
     @Option(name: .long, help: ArgumentHelp("With --entries: only those that touch this key.", valueName: "key"))
@@ -39,16 +39,16 @@ struct InspectCommand: ParsableCommand {
         name: .long, help: ArgumentHelp("With --entries: only those that touch keys with this prefix.", valueName: "prefix"))
     var prefix: String?
 
-    @Option(name: .long, help: ArgumentHelp("With --entries: only these indexes, the last included.", valueName: "a:b"))
+    @Option(name: .long, help: ArgumentHelp("With --entries: only this range of indexes, inclusive.", valueName: "a:b"))
     var index: IndexRange?
 
     @Flag(name: .long, help: "Print JSON.")
     var json = false
 
     func validate() throws {
-        guard self.prefixDepth > 0 else { throw ValidationError("--prefix-depth is 1 or more.") }
+        guard self.prefixDepth > 0 else { throw ValidationError("--prefix-depth must be at least 1.") }
         guard self.entries || (self.key == nil && self.prefix == nil && self.index == nil) else {
-            throw ValidationError("--key, --prefix and --index go with --entries.")
+            throw ValidationError("--key, --prefix and --index require --entries.")
         }
         guard self.key == nil || self.prefix == nil else { throw ValidationError("Give --key or --prefix, not both.") }
     }

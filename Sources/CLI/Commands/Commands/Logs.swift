@@ -9,11 +9,11 @@ internal import YAML
 
 struct Logs: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print what a member wrote to its log, or all members of a cluster.",
+        abstract: "Print the logs of a member, or of all members of a cluster.",
         discussion: """
-            Prints what the member wrote since it was last started; --previous prints the run before that. The controller \
-            reads the log, also where the member is on another machine. Of a cluster, the lines of all members come in the \
-            order of their times, each with its member's name before it.
+            Prints the member's log since its last start; --previous prints the run before that. The controller reads the log, \
+            so the member can be on another host. For a cluster, the lines of all members are merged by time, and prefixed \
+            with the member's name.
 
             Examples:
               quorate logs orders-2
@@ -23,30 +23,30 @@ struct Logs: ControllerCommand {
             """)
 
     @Argument(
-        help: "A member's name, or a cluster's; ec/NAME is always the cluster.", completion: .names(.clustersAndMembers))
+        help: "The name of a member or a cluster. ec/NAME always means the cluster.", completion: .names(.clustersAndMembers))
     var name: String
 
-    @Flag(name: [.short, .long], help: "Go on with what is written from now on, until Ctrl-C.")
+    @Flag(name: [.short, .long], help: "Keep printing new lines until Ctrl-C.")
     var follow = false
 
-    @Option(name: .long, help: ArgumentHelp("Only this many last lines of each member; -1 for all.", valueName: "n"))
+    @Option(name: .long, help: ArgumentHelp("Print only this many recent lines of each member; -1 prints all.", valueName: "n"))
     var tail: Int = -1
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Only what was written since: 10m for ten minutes ago, or a time.", valueName: "time"),
+        help: ArgumentHelp("Print only lines since a time, or since a duration ago, such as 10m.", valueName: "time"),
         transform: { try TimeSpan.moment($0, now: SystemClock().now()) })
     var since: Timestamp?
 
-    @Flag(name: [.customShort("p"), .long], help: "The run before the last start.")
+    @Flag(name: [.customShort("p"), .long], help: "Print the log of the previous run.")
     var previous = false
 
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        guard self.tail >= -1 else { throw ValidationError("--tail is a number of lines, or -1 for all.") }
+        guard self.tail >= -1 else { throw ValidationError("--tail must be a number of lines, or -1 for all.") }
         guard !self.follow || !self.previous else {
-            throw ValidationError("A finished run cannot be followed: leave out --follow or --previous.")
+            throw ValidationError("--follow and --previous cannot be combined.")
         }
         if self.name.contains("/") { _ = try self.clusterName() }
     }

@@ -15,17 +15,19 @@ internal import UnixSignals
 struct MemberCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "member",
-        abstract: "Run one member of a cluster: etcd's API, disk and flags.",
+        abstract: "Run one native member, with etcd's API, disk format and flags.",
         discussion: """
-            Takes etcd's flags, its ETCD_ environment variables, and its configuration file (--config-file). What this release \
-            cannot do yet is refused when asked for, and what has no effect here is told in one line. --listen-client-urls \
-            needs --advertise-client-urls: where clients are sent. SIGTERM ends it in order. --version says which release of \
-            etcd it keeps the API and disk of: 3.5, or 3.6 or 3.7 with --etcd-version. Called through a link named etcd, \
-            quorate runs this command.
+            Accepts etcd's flags, ETCD_ environment variables and configuration file (--config-file). Unsupported settings are \
+            refused, and those without effect are logged. --listen-client-urls requires --advertise-client-urls. SIGTERM shuts \
+            the member down gracefully.
+
+            --version prints the etcd version whose API and disk format are used: 3.5, or 3.6 or 3.7 with --etcd-version. If \
+            quorate is called through a link named etcd, it runs this command.
 
             Examples:
               quorate member --name a --data-dir ./a.etcd
-              quorate member --data-dir ./a.etcd --listen-client-urls http://127.0.0.1:12379 \\
+              quorate member --data-dir ./a.etcd \\
+                --listen-client-urls http://127.0.0.1:12379 \\
                 --advertise-client-urls http://127.0.0.1:12379
             """)
 

@@ -4,10 +4,10 @@ internal import Resources
 
 struct Pause: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Stop changing a cluster; it keeps running, and the controller keeps watching it.",
+        abstract: "Pause all changes to a cluster. It keeps running, and is still monitored.",
         discussion: """
-            Snapshots and restores that are asked for meanwhile are refused, and so are those that have not begun. A step that \
-            the controller has begun is done to its end: the command waits for that, for half a minute at most.
+            While the cluster is paused, snapshots and restores are refused, including pending ones. A step that has already \
+            started is completed; the command waits up to 30 seconds for it.
 
             Examples:
               quorate pause orders
@@ -28,22 +28,22 @@ struct Pause: ControllerCommand {
         while cluster.status.observedGeneration < cluster.metadata.generation {
             let step = cluster.status.operation.map { "\($0.intent) (\($0.step))" } ?? "the controller has not seen it yet"
             guard context.clock.uptime() < deadline else {
-                return context.print("\(cluster.reference) will be paused after the step that is being done now: \(step)")
+                return context.print("\(cluster.reference) will be paused after the current step: \(step)")
             }
             progress.show("Pausing", step)
             try await context.clock.sleep(for: Progress.interval)
             cluster = try await context.client.get(EtcdCluster.self, self.name)
         }
-        context.print("\(cluster.reference) paused; go on with:  quorate resume \(self.name)")
+        context.print("\(cluster.reference) paused; to continue:  quorate resume \(self.name)")
         if let operation = cluster.status.operation {
-            context.note("warning: this also pauses what is under way: \(operation.intent)\n")
+            context.note("warning: this also pauses the operation in progress: \(operation.intent)\n")
         }
     }
 }
 
 struct Resume: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let the controller change a paused cluster again.",
+        abstract: "Resume changes to a paused cluster.",
         discussion: """
             Examples:
               quorate resume orders

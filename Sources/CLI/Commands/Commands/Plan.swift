@@ -6,22 +6,22 @@ internal import Resources
 struct PlanCommand: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
-        abstract: "Show what the controller would do for a cluster or a changed spec, step by step, and do nothing.",
+        abstract: "Show the steps that the controller would take for a cluster or a spec, without taking them.",
         discussion: """
-            With a name, the controller first reads spec files that were saved a moment ago. Where the cluster's file is \
-            refused, or says otherwise than the cluster's spec, the plan says so, and why.
+            With a name, the controller first reads any spec files that have just changed. If the cluster's file was rejected, \
+            or differs from the cluster's spec, the plan says so.
 
             Examples:
               quorate plan orders
               quorate plan -f orders.yaml
             """)
 
-    @Argument(help: "A cluster's name: shows what the controller still has to do for it.", completion: .names(.clusters))
+    @Argument(help: "A cluster's name, to show what the controller still has to do for it.", completion: .names(.clusters))
     var name: String?
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
-        help: "A spec: shows what applying it would do; - is standard input.", completion: .file())
+        help: "A spec file, or - for standard input, to show what applying it would do.", completion: .file())
     var file: String?
 
     @OptionGroup var server: ServerOptions
@@ -39,7 +39,7 @@ struct PlanCommand: ControllerCommand {
         let read = ManifestFiles.read([self.file ?? ""])
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         let clusters = read.objects(in: context.client.namespace).compactMap { $0 as? EtcdCluster }
-        guard !clusters.isEmpty else { throw CommandError(.usage, "\(self.file ?? "") holds no \(EtcdCluster.kind)") }
+        guard !clusters.isEmpty else { throw CommandError(.usage, "\(self.file ?? "") contains no \(EtcdCluster.kind)") }
         for (index, cluster) in clusters.enumerated() {
             if index > 0 { context.print("") }
             self.show(try await context.client.plan(cluster), of: cluster.metadata.name, in: context)

@@ -25,16 +25,16 @@ struct Rehearse: AsyncParsableCommand {
         transform: { try Files.local($0) })
     var store: String
 
-    @OptionGroup(title: "The point to restore") var moment: RestoreTargetOptions
+    @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Start this version of etcd from PATH on the data, not a native member.", valueName: "version"))
+        help: ArgumentHelp("Run this version of etcd from PATH on the data, instead of a native member.", valueName: "version"))
     var etcdVersion: String?
 
     @Option(
         name: .customLong("cluster"),
-        help: ArgumentHelp("Whose backups to use, if clusters share the store.", valueName: "name"))
+        help: ArgumentHelp("The cluster whose backups to use, if several share the store.", valueName: "name"))
     var sourceCluster: String?
 
     @Flag(name: .long, help: "Print the report as JSON.")
@@ -42,7 +42,7 @@ struct Rehearse: AsyncParsableCommand {
 
     func validate() throws {
         if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
-            throw ValidationError("--etcd-version is a version from 3.4 on, such as 3.5, not \"\(etcdVersion)\".")
+            throw ValidationError("--etcd-version must be 3.4 or later, such as 3.5, not \"\(etcdVersion)\".")
         }
     }
 

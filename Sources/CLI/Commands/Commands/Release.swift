@@ -7,17 +7,18 @@ internal import Runtimes
 
 struct Release: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Stop managing a cluster, which runs on as an ordinary etcd cluster.",
+        abstract: "Stop managing a cluster, and leave it running as an ordinary etcd cluster.",
         discussion: """
-            Without --approve it shows which members there are and what they will lack, and changes nothing; then it ends with \
-            code 3. With --approve it writes a systemd unit and its environment for each member of this machine, prints how to \
-            install them, and has the controller forget the cluster. No member is stopped and no data is touched, whatever \
-            deletionPolicy says. A change that is under way is done first.
+            Without --approve, the command lists the members and what they will lose, changes nothing, and exits with code 3.
 
-            Members on other machines need units too. There, --units-only writes them and releases nothing. Once that is done, \
-            --approve --elsewhere-done releases the cluster.
+            With --approve, it writes a systemd unit and an environment file for each member on this host, prints how to \
+            install them, and removes the cluster from the controller. No member is stopped and no data is touched, regardless \
+            of deletionPolicy. A change that is in progress is completed first.
 
-            The cluster's spec is written beside the units: `quorate apply -f` takes the cluster back.
+            Members on other hosts need units too. Run the command there with --units-only, which releases nothing. Then run \
+            it here with --approve --elsewhere-done.
+
+            The cluster's spec is written next to the units. To manage the cluster again, apply it with `quorate apply -f`.
 
             Examples:
               quorate release orders
@@ -29,17 +30,17 @@ struct Release: ControllerCommand {
     var name: String
 
     @Option(
-        name: .long, help: ArgumentHelp("Where the units are written; by default ./NAME-units.", valueName: "directory"),
+        name: .long, help: ArgumentHelp("The directory for the units. The default is ./NAME-units.", valueName: "directory"),
         completion: .directory)
     var directory: String?
 
     @Flag(name: .long, help: "Write the units, and release the cluster.")
     var approve = false
 
-    @Flag(name: .long, help: "Write the units of this machine's members, and release nothing.")
+    @Flag(name: .long, help: "Write the units of this host's members, and release nothing.")
     var unitsOnly = false
 
-    @Flag(name: .long, help: "Members on other machines have their units already.")
+    @Flag(name: .long, help: "Confirm that members on other hosts already have their units.")
     var elsewhereDone = false
 
     @OptionGroup var server: ServerOptions
@@ -49,9 +50,9 @@ struct Release: ControllerCommand {
 
     func validate() throws {
         guard !self.approve || !self.unitsOnly else {
-            throw ValidationError("--units-only releases nothing: leave it out, or --approve.")
+            throw ValidationError("--units-only and --approve cannot be combined.")
         }
-        guard self.directory?.isEmpty != true else { throw ValidationError("--directory is a directory.") }
+        guard self.directory?.isEmpty != true else { throw ValidationError("--directory must not be empty.") }
     }
 
     func run(in context: Context) async throws {
@@ -61,15 +62,15 @@ struct Release: ControllerCommand {
         let far = zip(cluster.status.members, units).filter { $0.1 == nil }.map(\.0)
         guard self.approve || self.unitsOnly else {
             context.print(ReleaseView.proposal(cluster, far: Set(far.map(\.name)), now: context.now))
-            throw CommandError.preview("Nothing was changed. To go on:  quorate release \(self.name) --approve")
+            throw CommandError.preview("Nothing was changed. To continue:  quorate release \(self.name) --approve")
         }
         guard self.unitsOnly || far.isEmpty || self.elsewhereDone else {
             throw CommandError(
                 .unsafe,
                 """
-                nothing was changed: \(far.map(\.name).joined(separator: ", ")) would have no systemd unit on other machines
-                  On those machines:  quorate release \(self.name) --units-only --server ADDRESS
-                  Then here:          quorate release \(self.name) --approve --elsewhere-done
+                nothing was changed: \(far.map(\.name).joined(separator: ", ")) would have no systemd unit on other hosts\n  \
+                On those hosts:  quorate release \(self.name) --units-only --server ADDRESS\n  Then here:       quorate \
+                release \(self.name) --approve --elsewhere-done
                 """)
         }
         try self.write(
@@ -77,7 +78,7 @@ struct Release: ControllerCommand {
         guard self.approve else { return }
         let spec = try self.writeSpec(of: cluster)
         try await self.release(cluster, in: context)
-        context.note("To take it back:  quorate apply -f \(spec)\n")
+        context.note("To manage it again:  quorate apply -f \(spec)\n")
     }
 
     private var place: String { absolutePath(self.directory ?? "\(self.name)-units") }
@@ -99,7 +100,7 @@ struct Release: ControllerCommand {
 
     private func write(_ units: [(unit: MemberUnit, pid: Int32)], _ context: Context) throws(CommandError) {
         let directory = self.place
-        guard !units.isEmpty else { return context.note("No member of \(self.name) runs on this machine.\n") }
+        guard !units.isEmpty else { return context.note("No member of \(self.name) runs on this host.\n") }
         let disk = RealDisk()
         do throws(DiskError) {
             try disk.makeDirectory(directory)
@@ -123,17 +124,19 @@ struct Release: ControllerCommand {
             progress.show("Releasing", obstacle?.reason ?? "")
             guard context.clock.uptime() < deadline else {
                 guard obstacle == nil else {
-                    return context.print("\(cluster.reference) will be released once that is done")
+                    return context.print("\(cluster.reference) will be released when that completes")
                 }
                 // Left there, a later controller would carry it out to everybody's surprise.
                 let back = #"{"metadata":{"annotations":{"\#(annotation)":null}}}"#
                 _ = try await context.client.patch(EtcdCluster.self, self.name, back)
                 throw CommandError(
-                    .failed, "the controller did not release it, and the order is taken back: is it of an earlier release?")
+                    .failed,
+                    "the controller did not release it, so the request was withdrawn: it may be older than "
+                        + "this command")
             }
             try await context.clock.sleep(for: Progress.interval)
         }
-        context.print("\(cluster.reference) released; its members run on")
+        context.print("\(cluster.reference) released; its members keep running")
         if let file = Delete.file(of: cluster) { context.note("\(file)\n") }
     }
 

@@ -6,14 +6,14 @@ internal import Resources
 
 struct Report: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Write a cluster's state, logs and metrics to one file for support, without keys, values and secrets.",
+        abstract: "Write a support bundle with a cluster's state, logs and metrics, and no keys, values or secrets.",
         discussion: """
-            The file is a .tar.gz for somebody who helps: what needs attention, the cluster's spec, status, conditions and \
-            events, its snapshots, restores and drills, what the controller would do next, the members' logs, and metrics. \
-            Keys and values of etcd, users, passwords, tokens and private keys are taken out. Names, addresses and paths stay: \
-            look through it before you give it to strangers.
+            The bundle is a .tar.gz file. It contains the cluster's problems, spec, status, conditions and events, its \
+            snapshots, restores and drills, the controller's plan, the members' logs, and metrics. etcd keys and values, \
+            users, passwords, tokens and private keys are redacted. Names, addresses and paths are not, so review the file \
+            before you share it.
 
-            It takes two minutes at most. What cannot be had by then is left out, and named.
+            Collection takes at most two minutes. Anything that is unavailable by then is listed as missing.
 
             Examples:
               quorate report orders
@@ -26,14 +26,14 @@ struct Report: ControllerCommand {
     var name: String
 
     @Option(
-        name: [.short, .long], help: "The file to write, which must not exist; by default NAME-report-TIME.tar.gz here.",
+        name: [.short, .long], help: "The file to write, which must not exist. The default is ./NAME-report-TIME.tar.gz.",
         completion: .file())
     var output: String?
 
     @Option(
         help: """
-            Where no controller answers: the cluster's directory on this machine, with its members' logs and what the \
-            controller knew last.
+            If the controller is unreachable: the cluster's directory on this host, which has the members' logs and the last \
+            known state.
             """, completion: .directory)
     var directory: String?
 
@@ -43,7 +43,7 @@ struct Report: ControllerCommand {
 
     private func clusterName() throws(ValidationError) -> String {
         let object = try ObjectName(self.name, nil, mayBeCluster: true)
-        guard object.kind == .cluster else { throw ValidationError("A report is on a cluster: quorate report NAME.") }
+        guard object.kind == .cluster else { throw ValidationError("Reports are for clusters: quorate report NAME.") }
         return object.name
     }
 
@@ -61,7 +61,7 @@ struct Report: ControllerCommand {
         try Self.write(contents.archive(at: time), to: path)
         context.print("\(path) has \(contents.files.map(\.name).joined(separator: ", "))")
         for line in ReportContents.removed.split(separator: "\n") { context.print(String(line)) }
-        for line in contents.missing { context.note("warning: left out: \(line)\n") }
+        for line in contents.missing { context.note("warning: not collected: \(line)\n") }
     }
 
     /// Says at once, and not after minutes, that there can be no such file.
@@ -76,7 +76,7 @@ struct Report: ControllerCommand {
     }
 
     private static func isThere(_ path: String) -> CommandError {
-        CommandError(.usage, "\(path): it exists already; remove it, or give another --output")
+        CommandError(.usage, "\(path): it already exists; remove it, or give another --output")
     }
 
     /// For its owner alone.
@@ -94,7 +94,7 @@ struct Report: ControllerCommand {
             guard count > 0 else {
                 let reason = unsafe String(cString: strerror(errno))
                 unsafe unlink(path)
-                throw CommandError(.failed, "\(path): \(reason); nothing is left of it. Give another place with --output")
+                throw CommandError(.failed, "\(path): \(reason); the partial file was removed. Give another --output")
             }
             written += count
         }

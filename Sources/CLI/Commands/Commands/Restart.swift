@@ -6,11 +6,13 @@ internal import Resources
 
 struct Restart: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Restart a cluster's members, one after the other, as after an upgrade of their program.",
+        abstract: "Perform a rolling restart of a cluster's members, for example after replacing their binary.",
         discussion: """
-            Shows which members will be restarted in which order, and how many others may fail meanwhile; then asks, unless \
-            --yes is given. The leader comes last, after it handed over. Each member must be healthy and have caught up before \
-            the next one is restarted. The controller does it: ending this command stops nothing, and `quorate pause NAME` does.
+            Shows the order of the restarts and how many other members can fail meanwhile, and asks for confirmation unless \
+            --yes is given. The leader is restarted last, after it has transferred leadership. Each member must be healthy and \
+            caught up before the next is restarted.
+
+            The controller performs the restarts. Ctrl-C does not stop them; `quorate pause NAME` does.
 
             Examples:
               quorate restart orders
@@ -24,13 +26,13 @@ struct Restart: ControllerCommand {
     @Argument(help: "The cluster's name after its kind, as in: ec orders.")
     var name: String?
 
-    @Option(name: .long, help: ArgumentHelp("Restart this member alone; can be given for several.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("Restart only this member. Can be repeated.", valueName: "name"))
     var member: [String] = []
 
-    @Flag(name: [.short, .long], help: "Do not ask.")
+    @Flag(name: [.short, .long], help: "Do not ask for confirmation.")
     var yes = false
 
-    @Option(name: .long, help: ArgumentHelp("Whether to wait until all are restarted.", valueName: "true|false"))
+    @Option(name: .long, help: ArgumentHelp("Whether to wait until all members have restarted.", valueName: "true|false"))
     var wait = true
 
     @OptionGroup var server: ServerOptions
@@ -45,7 +47,7 @@ struct Restart: ControllerCommand {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.get(EtcdCluster.self, name)
         if let order = self.orderUnderWay(in: cluster) {
-            context.note("The same restart is already under way, and is not repeated.\n")
+            context.note("The same restart is already in progress, and is not repeated.\n")
             return try await self.follow(order, of: cluster, in: context)
         }
         try self.refuse(cluster)
@@ -56,7 +58,7 @@ struct Restart: ControllerCommand {
         _ = try await context.client.patch(
             EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartRequest.annotation)":"\#(order.text)"}}}"#)
         guard self.wait else {
-            return context.print("\(cluster.reference): ordered; follow it with:  quorate describe \(name)")
+            return context.print("\(cluster.reference): restart requested; to watch it:  quorate describe \(name)")
         }
         try await self.follow(order, of: cluster, in: context)
     }
@@ -82,7 +84,7 @@ struct Restart: ControllerCommand {
             throw CommandError(.unsafe, "\(name) is being deleted, so no member is restarted")
         }
         if cluster.spec.paused {
-            throw CommandError(.unsafe, "\(name) is paused, so no member is restarted; first:  quorate resume \(name)")
+            throw CommandError(.unsafe, "\(name) is paused, so no member is restarted; first run:  quorate resume \(name)")
         }
         if let quorate = cluster.condition("Quorate"), quorate.status == .false {
             throw CommandError(.unsafe, "\(name) has no quorum, so no member is restarted: \(quorate.message)")
@@ -102,17 +104,16 @@ struct Restart: ControllerCommand {
         guard let obstacle = RestartView.obstacle(among: plan.blocked) else {
             throw CommandError(
                 .failed,
-                "the controller would restart no member: none runs, or the controller is older than this command and does not "
-                    + "know the order")
+                "the controller would restart no member: none is running, or the controller is too old to support restarts")
         }
-        throw CommandError(.unsafe, "nothing is restarted: \(obstacle.reason). That waits until \(obstacle.unblockedWhen)")
+        throw CommandError(.unsafe, "nothing is restarted: \(obstacle.reason). This is blocked until \(obstacle.unblockedWhen)")
     }
 
     private func ask(in context: Context) throws(CommandError) {
         if self.yes { return }
         guard let ask = context.ask else {
             throw CommandError(
-                .unsafe, "nothing was restarted. There is no terminal to ask on: --yes restarts without asking")
+                .unsafe, "nothing was restarted. There is no terminal for a confirmation: add --yes to restart without one")
         }
         guard ["y", "yes"].contains((ask("Restart? [y/N] ") ?? "").lowercased()) else {
             throw CommandError(.unsafe, "nothing was restarted")
@@ -126,7 +127,7 @@ struct Restart: ControllerCommand {
             let seen = try await context.client.get(EtcdCluster.self, cluster.metadata.name)
             guard seen.metadata.uid == cluster.metadata.uid, seen.metadata.annotations[RestartRequest.annotation] != nil else {
                 throw CommandError(
-                    .failed, "\(cluster.reference): the order was withdrawn; members that were not restarted keep running")
+                    .failed, "\(cluster.reference): the request was withdrawn; members that were not restarted keep running")
             }
             // A later order adds to this one.
             if let restart = seen.status.restart, !order.isNew(after: restart) {

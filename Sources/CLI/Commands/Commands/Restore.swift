@@ -7,58 +7,58 @@ internal import Resources
 
 struct Restore: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Restore a running controller's cluster from its backups.",
+        abstract: "Restore a managed cluster from its backups, optionally to a point in time.",
         discussion: """
-            Without --approve: the controller reads the snapshot, and the command prints what a restore would do, the plan's \
-            name, and how to approve it; then it ends with code 3. With --approve PLAN it carries out that plan, or says what \
-            has changed since and shows a new one. With --approve alone it carries out what the command line says, at once. It \
-            shows each phase, and prints a report. An order counts once: given again, it is answered with its result. Ctrl-C \
-            withdraws a restore that has not begun.
+            Without --approve, the controller tests the restore on a copy. The command prints the plan, its name and how to \
+            approve it, and exits with code 3. A preview changes and blocks nothing; --cancel withdraws it.
 
-            A preview changes and blocks nothing; --cancel withdraws it.
+            --approve PLAN runs that plan; if anything has changed since, it shows a new plan instead. --approve alone runs \
+            the restore on the command line at once. The command shows each phase, and prints a report. Repeating a request \
+            does not repeat the restore. Ctrl-C withdraws a restore that has not started.
 
-            The restored data is built in full before any member is stopped. Old data is moved aside, never deleted, and the \
-            cluster gets a new id. If the WAL archive is damaged before the target, the restore is refused; \
-            --allow-damaged-log restores up to the damage. A restore that is approved while another one is under way, or has \
-            failed, replaces it.
+            The restored data is built in full before any member is stopped. The old data is moved aside, never deleted, and \
+            the cluster gets a new ID. If the WAL archive is damaged before the target, the restore is refused; \
+            --allow-damaged-log restores up to the damage. An approved restore replaces one that is in progress or has failed.
 
-            With --prefix, only deleted keys come back, into the cluster as it runs: nothing is stopped, and nothing that was \
-            written since is touched.
+            With --prefix, only deleted keys are restored, into the running cluster. Nothing is stopped, and later writes are \
+            not touched.
 
-            To restore files without a controller, use `quorate restore-files`.
+            To restore without a controller, use `quorate restore-files`.
 
             Examples:
               quorate restore orders
               quorate restore orders --approve orders-20261122t230256z
               quorate restore orders --approve
-              quorate restore orders --before-delete /registry/pods/default/db
-              quorate restore orders --prefix /registry/pods/ --before-delete /registry/pods/default/db
               quorate restore orders --to-time 2026-11-22T14:03:22Z --approve
               quorate restore orders --to-time 2m
-              quorate restore orders --from backups/orders/orders-20261122T230000Z.snapshot --approve
-              quorate restore orders --from data/orders/removed/orders-1-orders-20261122t230256z-20261122T230301Z
+              quorate restore orders --before-delete /config/db
+              quorate restore orders --prefix /config/ --before-delete /config/db
+              quorate restore orders --from s3://backups/default/orders
               quorate restore orders --undo
             """)
 
     @Argument(help: "The cluster's name.", completion: .names(.clusters))
     var name: String?
 
-    @Argument(help: "A plan that this command showed before; it has its own source and moment.", completion: .names(.plans))
+    @Argument(
+        help: "The name of a plan that this command showed earlier. It includes the source and the target.",
+        completion: .names(.plans))
     var plan: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "A snapshot, a whole backup store, or what an earlier restore moved aside; by default the cluster's own store.",
+            "A snapshot, a backup store, or data that an earlier restore moved aside. The default is the cluster's "
+                + "backup store.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
 
-    @Flag(name: .long, help: "Carry it out.")
+    @Flag(name: .long, help: "Run the restore.")
     var approve = false
 
-    @OptionGroup(title: "Back to a moment") var moment: RestoreTargetOptions
-    @OptionGroup(title: "Deleted keys alone") var keys: UndeleteOptions
-    @OptionGroup(title: "Taking a restore back") var takeBack: TakeBackOptions
+    @OptionGroup(title: "Point-in-time recovery") var moment: RestoreTargetOptions
+    @OptionGroup(title: "Restoring only deleted keys") var keys: UndeleteOptions
+    @OptionGroup(title: "Undoing a restore") var takeBack: TakeBackOptions
     /// `restore --from PATH --data-dir DIR` was there before ``RestoreFiles`` and still works.
     @OptionGroup(visibility: .hidden) var files: RestoreFileOptions
     @OptionGroup var server: ServerOptions
@@ -73,18 +73,18 @@ struct Restore: ControllerCommand {
             }
             if self.server.meansOperator, let path = self.from.first, !path.contains(":/") {
                 throw ValidationError(
-                    "\(path) is a file of this machine, which the operator in Kubernetes cannot read. --from takes a URI, "
+                    "\(path) is a local file, which the operator in Kubernetes cannot read. Give --from a URI, "
                         + "such as those that `get es -o wide` lists.")
             }
             if self.keys.isGiven, self.moment.allowDamagedLog {
-                throw ValidationError("--allow-damaged-log restores a whole cluster: leave it out, or leave out --prefix.")
+                throw ValidationError("--allow-damaged-log and --prefix cannot be combined.")
             }
             let hasSource = !self.from.isEmpty || self.moment.target != .latest || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
             guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
                 throw ValidationError(
-                    "A plan has its own source and moment: leave out --from, --prefix and the moment, or the plan. "
-                        + "To carry out that plan:  quorate restore \(self.cluster) --approve \(self.plan ?? "")")
+                    "A plan includes its source and target, so it cannot be combined with --from, --prefix or a "
+                        + "target. To run that plan:  quorate restore \(self.cluster) --approve \(self.plan ?? "")")
             }
             return
         }
@@ -92,8 +92,7 @@ struct Restore: ControllerCommand {
             !self.takeBack.cancel
         else {
             throw ValidationError(
-                "--data-dir needs no controller: leave out the name, --approve, --undo, --cancel, --prefix "
-                    + "and --server.")
+                "--data-dir restores without a controller: omit the name, --approve, --undo, --cancel, --prefix and --server.")
         }
         try self.files.validate(sources: self.from)
     }
@@ -132,23 +131,23 @@ struct Restore: ControllerCommand {
             self.source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: context.now)
         switch request {
         case .plan(let plan):
-            let target = plan.ago == nil ? "" : ", as it was shown: \(plan.spec.source.target)"
+            let target = plan.ago == nil ? "" : ", with the target that was shown: \(plan.spec.source.target)"
             context.note("This approves the plan \(plan.metadata.name)\(target).\n")
             try await self.carryOut(plan, in: context)
         case .underWay(let restore):
-            context.note("The same restore is already under way: \(restore.reference). It is not repeated.\n")
+            context.note("The same restore is already in progress: \(restore.reference). It is not repeated.\n")
             try await self.follow(restore, isOwn: false, in: context)
         case .done(let restore):
             context.note(
-                "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago, so it is not "
-                    + "repeated. To restore once more, begin with:  \(self.command(like: restore))\n"
+                "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago, "
+                    + "so it is not repeated. To restore again, start with:  \(self.command(like: restore))\n"
             )
             context.print(RestoreView.report(restore, now: context.now))
         case .unclear(let other): throw CommandError(.unsafe, RestoreView.question(about: other))
         case .late(let plan): try await self.showAnew(plan, because: plan.status.message, in: context)
         case .new:
             let restore = try await self.order(self.source, ago, isApproved: true, in: context)
-            context.note("A new order: \(restore.reference)\n")
+            context.note("Created \(restore.reference)\n")
             try await self.follow(restore, isOwn: true, in: context)
         }
     }
@@ -213,14 +212,14 @@ struct Restore: ControllerCommand {
             if restore.spec.clusterRef == self.cluster { return restore }
         } catch let error as RefusedRequest where error.code == 404 {}
         throw CommandError(
-            .usage, "\(self.cluster) has no plan \(plan); this shows one, and its name:  quorate restore \(self.cluster)")
+            .usage, "\(self.cluster) has no plan \(plan); to create one:  quorate restore \(self.cluster)")
     }
 
     /// Approves a plan, and follows it to its end.
     private func carryOut(_ plan: EtcdRestore, in context: Context) async throws {
         let name = plan.metadata.name
         if plan.spec.approved {
-            context.note("\(plan.reference) was approved before, so it is not repeated.\n")
+            context.note("\(plan.reference) was already approved, so it is not repeated.\n")
             return try await self.follow(plan, isOwn: false, in: context)
         }
         if plan.isOver { return try await self.showAnew(plan, because: plan.status.message, in: context) }
@@ -265,7 +264,7 @@ struct Restore: ControllerCommand {
             guard context.clock.uptime() - start < Self.timeout else {
                 throw CommandError(
                     .failed,
-                    "the snapshot is not read yet; look again with:  quorate describe er \(restore.metadata.name)"
+                    "the snapshot has not been read yet; to check again:  quorate describe er \(restore.metadata.name)"
                 )
             }
             try await context.clock.sleep(for: Progress.interval)

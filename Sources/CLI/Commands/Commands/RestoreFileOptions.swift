@@ -7,24 +7,25 @@ internal import Rendering
 /// How a data directory is made from files. Named as etcdutl names them, where it has them.
 struct RestoreFileOptions: ParsableArguments {
     @Option(
-        name: .long, help: ArgumentHelp("The data directory to make. It must not exist, or be empty.", valueName: "dir"),
+        name: .long, help: ArgumentHelp("The data directory to create. It must be empty or not exist.", valueName: "dir"),
         completion: .directory)
     var dataDir: String?
 
-    @Option(name: .customLong("name"), help: ArgumentHelp("The member's name; by default `default`.", valueName: "name"))
+    @Option(name: .customLong("name"), help: ArgumentHelp("The member's name. The default is `default`.", valueName: "name"))
     var memberName: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The members of the new cluster; by default NAME=http://localhost:2380.", valueName: "name=url,..."))
+        help: ArgumentHelp(
+            "The members of the new cluster. The default is NAME=http://localhost:2380.", valueName: "name=url,..."))
     var initialCluster: String?
 
-    @Option(name: .long, help: ArgumentHelp("The new cluster's token; by default etcd-cluster.", valueName: "token"))
+    @Option(name: .long, help: ArgumentHelp("The new cluster's token. The default is etcd-cluster.", valueName: "token"))
     var initialClusterToken: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The member's own URLs, which must be those in --initial-cluster.", valueName: "url,..."))
+        help: ArgumentHelp("The member's peer URLs, which must match --initial-cluster.", valueName: "url,..."))
     var initialAdvertisePeerUrls: String?
 
     @Option(
@@ -35,31 +36,33 @@ struct RestoreFileOptions: ParsableArguments {
 
     @Flag(
         name: .long, inversion: .prefixedNo,
-        help: "Mark the revisions that --bump-revision skips as compacted; the default if it skips any.")
+        help: "Mark the revisions that --bump-revision skips as compacted. This is the default if it skips any.")
     var markCompacted: Bool?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The release of etcd that is to start on the directory, such as 3.5; needed if it is older than the sources'.",
+            "The etcd version that will start on the directory, such as 3.5. Required if it is older than the "
+                + "sources' version.",
             valueName: "version"))
     var etcdVersion: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The release that wrote the WAL, such as 3.5.30; needed only if the restore asks for it.", valueName: "version"))
+            "The etcd version that wrote the WAL, such as 3.5.30. Required only if the restore asks for it.",
+            valueName: "version"))
     var sourceVersion: String?
 
     @Flag(name: .long, help: "Use a snapshot even if its hash is missing or wrong.")
     var skipHashCheck = false
 
-    @Flag(name: .long, help: "Use sources of different clusters as if they were of one.")
+    @Flag(name: .long, help: "Treat sources from different clusters as if they came from one.")
     var allowForeignSources = false
 
     @Option(
         name: .customLong("cluster"),
-        help: ArgumentHelp("Whose backups to use, if clusters share the store.", valueName: "name"))
+        help: ArgumentHelp("The cluster whose backups to use, if several share the store.", valueName: "name"))
     var sourceCluster: String?
 
     @Flag(name: .long, help: "Print the report as JSON.")
@@ -74,24 +77,24 @@ struct RestoreFileOptions: ParsableArguments {
     }
 
     func validate() throws {
-        if let bumpRevision, bumpRevision < 0 { throw ValidationError("--bump-revision is 0 or more.") }
+        if let bumpRevision, bumpRevision < 0 { throw ValidationError("--bump-revision must not be negative.") }
         if self.bumpRevision == 0, self.markCompacted == true {
-            throw ValidationError("--mark-compacted marks the revisions that are skipped: leave out --bump-revision 0.")
+            throw ValidationError("--mark-compacted and --bump-revision 0 cannot be combined.")
         }
         if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
-            throw ValidationError("--etcd-version is a release from 3.4 on, such as 3.6, not \"\(etcdVersion)\".")
+            throw ValidationError("--etcd-version must be 3.4 or later, such as 3.6, not \"\(etcdVersion)\".")
         }
         if let sourceVersion, sourceVersion.wholeMatch(of: /3\.\d+\.\d+/) == nil {
             throw ValidationError(
-                "--source-version is a release with its patch number, such as 3.5.30, not \"\(sourceVersion)\".")
+                "--source-version must include the patch number, such as 3.5.30, not \"\(sourceVersion)\".")
         }
         do { _ = try self.cluster() } catch { throw ValidationError(error.description) }
     }
 
     /// What ``validate()`` cannot see: whether the sources and the directory are given.
     func validate(sources: [String]) throws {
-        guard self.dataDir != nil else { throw ValidationError("Give --data-dir, the directory to make.") }
-        guard !sources.isEmpty else { throw ValidationError("Give --from, what to restore from.") }
+        guard self.dataDir != nil else { throw ValidationError("--data-dir is required: the directory to create.") }
+        guard !sources.isEmpty else { throw ValidationError("--from is required: the source to restore from.") }
     }
 
     private func cluster() throws(NewClusterError) -> NewCluster {

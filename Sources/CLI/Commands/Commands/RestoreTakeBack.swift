@@ -5,10 +5,12 @@ internal import Resources
 
 /// `restore NAME --undo` and `restore NAME --cancel`.
 struct TakeBackOptions: ParsableArguments {
-    @Flag(name: .long, help: "Bring back what the last restore moved aside. It is a restore too, with a plan and --approve.")
+    @Flag(name: .long, help: "Restore the data that the last restore moved aside. Like any restore, it needs --approve.")
     var undo = false
 
-    @Flag(name: .long, help: "Withdraw previews, and a restore that has moved no data aside: the old members start again.")
+    @Flag(
+        name: .long,
+        help: "Withdraw previews, and cancel a restore that has not moved any data yet. The old members are restarted.")
     var cancel = false
 
     /// - Parameters:
@@ -16,13 +18,13 @@ struct TakeBackOptions: ParsableArguments {
     ///   - isOrder: Whether a plan or an approval is given.
     func validate(hasSource: Bool, isOrder: Bool) throws {
         if self.cancel, self.undo || hasSource || isOrder {
-            throw ValidationError("--cancel gives up the restore that is under way: leave out everything but the name.")
+            throw ValidationError("--cancel takes only the cluster's name.")
         }
         if self.undo, hasSource {
             throw ValidationError(
-                "--undo brings back all that the last restore moved aside: leave out --from, --prefix and the moment. For a "
-                    + "moment of it, name one of the directories that the restore's report lists:  "
-                    + "--from DIRECTORY --to-revision N")
+                "--undo restores all the data that the last restore moved aside, so it cannot be combined with "
+                    + "--from, --prefix or a target. For an earlier point in time, use a directory from the restore's "
+                    + "report:  --from DIRECTORY --to-revision N")
         }
     }
 }
@@ -37,7 +39,7 @@ struct RestoreCancellation {
         }
         guard !open.isEmpty else {
             throw CommandError(
-                .unsafe, "no restore of \(self.cluster) is under way. To take back the last one:  \(self.undoCommand)")
+                .unsafe, "no restore of \(self.cluster) is in progress. To undo the last one:  \(self.undoCommand)")
         }
         // The same order given twice would begin once the first is gone: what has not begun goes first.
         for restore in open.sorted(by: { $0.awaitsBeginning && !$1.awaitsBeginning }) {
@@ -56,7 +58,7 @@ struct RestoreCancellation {
                 return context.note("\(seen.reference): \(seen.status.message)\n")
             }
             if seen.awaitsBeginning {
-                seen.withdraw("Cancelled before it had begun: nothing was done.", at: context.now)
+                seen.withdraw("Cancelled before it started: nothing was done.", at: context.now)
                 // The controller begins nothing whose object changed since it read it. The next look shows which was first.
                 do {
                     _ = try await context.client.replaceStatus(seen)
@@ -78,7 +80,7 @@ struct RestoreCancellation {
     }
 
     private func isLate(_ restore: EtcdRestore) -> CommandError {
-        let state = restore.isOver ? "is over" : "has moved the old data aside, and goes on"
-        return CommandError(.unsafe, "too late to cancel: \(restore.reference) \(state). To take it back:  \(self.undoCommand)")
+        let state = restore.isOver ? "has finished" : "has moved the old data aside, and continues"
+        return CommandError(.unsafe, "too late to cancel: \(restore.reference) \(state). To undo it:  \(self.undoCommand)")
     }
 }

@@ -22,7 +22,7 @@ struct RestoreTargetOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Restore everything proven to have been written by this time: 2026-11-22T14:03:22Z, or 2m for two minutes ago.",
+            "Restore everything known to have been written by this time: 2026-11-22T14:03:22Z, or 2m for two minutes ago.",
             valueName: "time"),
         transform: { try TimeArgument($0, now: SystemClock().now()) })
     var toTime: TimeArgument?
@@ -35,9 +35,9 @@ struct RestoreTargetOptions: ParsableArguments {
 
     func validate() throws {
         let targets = [self.toRevision != nil, self.toTime != nil, self.beforeDelete != nil].count { $0 }
-        guard targets < 2 else { throw ValidationError("Give one of --to-revision, --to-time and --before-delete.") }
-        if let toRevision, toRevision < 1 { throw ValidationError("--to-revision is 1 or more.") }
-        if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete is a key.") }
+        guard targets < 2 else { throw ValidationError("Give only one of --to-revision, --to-time and --before-delete.") }
+        if let toRevision, toRevision < 1 { throw ValidationError("--to-revision must be at least 1.") }
+        if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete must not be empty.") }
     }
 
     var target: RestoreTarget {

@@ -11,112 +11,112 @@ internal import Rendering
 /// `quorate run`: the controller itself.
 struct Run: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Run the controller, which keeps clusters as their specs say.",
+        abstract: "Run the controller, which reconciles clusters with their specs.",
         discussion: """
-            The controller reads a spec file again when it changes, and changes the cluster accordingly. A file with an error \
-            changes nothing; the error is reported with file, line and column. Members go on when the controller ends, and the \
-            next controller finds them again.
+            The controller watches its spec files, and applies each change. An invalid spec changes nothing, and is reported \
+            with its file, line and column. Members keep running when the controller exits, and the next controller finds them \
+            again.
 
-            On a terminal a live table is shown; elsewhere, in the background, and where --log-format is given, log lines are \
-            written to standard error. Ctrl-C ends the controller, not the members.
+            On a terminal, a live table is shown. Otherwise, in the background, or with --log-format, logs are written to \
+            standard error. Ctrl-C stops the controller, not the members.
 
             Examples:
               quorate run examples/orders.yaml
               quorate run specs/ --data-dir data/.controller --log-format json
               quorate run specs/ --listen 127.0.0.1:7300
               quorate run specs/ --metrics-listen 0.0.0.0:7303
-              quorate run specs/ --listen 0.0.0.0:7300 --tls-cert-file server.crt --tls-private-key-file server.key \
-                --client-ca-file ca.crt
+              quorate run specs/ --listen 0.0.0.0:7300 --tls-cert-file server.crt \\
+                --tls-private-key-file server.key --client-ca-file ca.crt
               quorate run --kubernetes --kubeconfig ~/.kube/config
               quorate run specs/ --recover
-              quorate run specs/ --store https://10.0.0.1:2379,https://10.0.0.2:2379 --store-cacert ca.crt \
-                --store-cert client.crt --store-key client.key
+              quorate run specs/ --store https://10.0.0.1:2379,https://10.0.0.2:2379 \\
+                --store-cacert ca.crt --store-cert client.crt --store-key client.key
             """)
 
-    @Argument(help: ArgumentHelp("Files and directories of specs; may be left out.", valueName: "spec"), completion: .file())
+    @Argument(help: ArgumentHelp("Spec files and directories to watch. Optional.", valueName: "spec"), completion: .file())
     var specs: [String] = []
 
     @OptionGroup var kubernetes: KubernetesRunOptions
     @OptionGroup var recovery: RecoverOptions
 
-    @Option(name: .long, help: ArgumentHelp("Where the controller keeps its state.", valueName: "dir"), completion: .directory)
+    @Option(
+        name: .long, help: ArgumentHelp("The directory for the controller's state.", valueName: "dir"), completion: .directory)
     var dataDir = "data/.controller"
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Where the other commands reach the controller: unix:PATH or HOST:PORT.",
+            "The address of the controller's API: unix:PATH or HOST:PORT.",
             discussion: """
                 The default is a socket that only you can open: quorate.sock in $XDG_RUNTIME_DIR, in /run/quorate for root and \
-                services, or in /tmp/quorate-UID where the system has no such directory for you. A second controller needs an \
-                address of its own. With 127.0.0.1:PORT everybody on this machine can do what you can. An address that other \
-                machines reach needs the three TLS flags: then anyone with a certificate from the authority of \
-                --client-ca-file can.
+                services, or else in /tmp/quorate-UID. A second controller needs its own address. With 127.0.0.1:PORT, every \
+                user on this host has full access. Any other address requires the three TLS flags, and any client with a \
+                certificate signed by the CA in --client-ca-file has full access.
                 """, valueName: "address"))
     var listen: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Serve /metrics, /healthz, /livez and /readyz here too, and nothing else: 0.0.0.0:7303.",
+            "An extra address that serves only /metrics, /healthz, /livez and /readyz, such as 0.0.0.0:7303.",
             discussion: """
-                Without TLS, for Prometheus on other machines: anyone who reaches this address sees figures and the names of \
-                clusters \
-                and members, and can change nothing. With port 0 a free one is chosen; the log has it.
+                It has no TLS, and is meant for Prometheus on other hosts. Anyone who can reach it sees the metrics and the \
+                names of clusters and members, but can change nothing. With port 0, a free port is chosen and logged.
                 """, valueName: "address"))
     var metricsListen: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("The certificate to serve --listen HOST:PORT with.", valueName: "file"),
+        name: .long, help: ArgumentHelp("The server certificate for --listen HOST:PORT.", valueName: "file"),
         completion: .file())
     var tlsCertFile: String?
 
-    @Option(name: .long, help: ArgumentHelp("Its key.", valueName: "file"), completion: .file())
+    @Option(name: .long, help: ArgumentHelp("The server certificate's key.", valueName: "file"), completion: .file())
     var tlsPrivateKeyFile: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("The authority whose certificates clients must show.", valueName: "file"),
+        name: .long, help: ArgumentHelp("The CA that must have signed client certificates.", valueName: "file"),
         completion: .file())
     var clientCaFile: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Keep the state in an etcd cluster instead. Several controllers can share it: one acts at a time.",
+            "Keep the state in an etcd cluster instead. Several controllers can share it, and elect a leader.",
             valueName: "url,…"))
     var store: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Where other machines join with quorate agent, to run members: an address that they reach, such as 10.0.0.10:7301 "
-                + "or [fd00::10]:7301.", valueName: "host:port")
+            "The address at which other hosts join with quorate agent, such as 10.0.0.10:7301 or [fd00::10]:7301.",
+            valueName: "host:port")
     )
     var joinListen: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The authority of an https store's certificates; by default those of the system.", valueName: "file"),
+            "The CA certificate of an https --store. The default is the system's CAs.", valueName: "file"),
         completion: .file())
     var storeCacert: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("The certificate to show to an https store.", valueName: "file"), completion: .file())
+        name: .long, help: ArgumentHelp("The client certificate for an https --store.", valueName: "file"), completion: .file())
     var storeCert: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("Its key; by default in the certificate's file.", valueName: "file"),
+        name: .long,
+        help: ArgumentHelp("The client certificate's key. The default is the certificate's file.", valueName: "file"),
         completion: .file())
     var storeKey: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The key that encrypts the keys of certificate authorities.",
+            "The key file that encrypts the private keys of CAs.",
             discussion: """
-                The default is secrets.key in --data-dir. It is made when it is first needed. Controllers that share a --store \
-                need the same file: copy it, and keep a copy apart from the backups.
+                The default is secrets.key in --data-dir, which is created when it is first needed. Controllers that share a \
+                --store need the same file. Keep a copy of it, separate from the backups.
                 """, valueName: "file"), completion: .file())
     var keyFile: String?
 
@@ -135,13 +135,13 @@ struct Run: AsyncParsableCommand {
         _ = try self.joinListen.map { try self.hostAndPort($0) }
         _ = try self.metricsAddress()
         guard RunOptions.logLevels.contains(self.logLevel) else {
-            throw ValidationError("--log-level is one of \(RunOptions.logLevels.joined(separator: ", "))")
+            throw ValidationError("--log-level must be one of \(RunOptions.logLevels.joined(separator: ", "))")
         }
         if let url = self.stores.first(where: { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") }) {
             throw ValidationError("--store takes URLs such as http://127.0.0.1:2379, not \"\(url)\"")
         }
         if try self.storeFiles() != nil, !self.stores.contains(where: { $0.hasPrefix("https://") }) {
-            throw ValidationError("--store-cacert, --store-cert and --store-key are for a --store with https URLs")
+            throw ValidationError("--store-cacert, --store-cert and --store-key require a --store with https URLs")
         }
     }
 
@@ -167,7 +167,7 @@ struct Run: AsyncParsableCommand {
     private func hostAndPort(_ text: String) throws -> HostAndPort {
         guard let place = HostAndPort(text), !place.isEveryAddress, place.host.lowercased() != "localhost" else {
             throw ValidationError(
-                "--join-listen takes the address that other machines reach, and a port: 10.0.0.10:7301 or [fd00::10]:7301")
+                "--join-listen takes an address that other hosts can reach, and a port: 10.0.0.10:7301 or [fd00::10]:7301")
         }
         return place
     }
@@ -176,7 +176,7 @@ struct Run: AsyncParsableCommand {
         guard let text = self.metricsListen else { return nil }
         guard let place = HostAndPort(text, leastPort: 0) else {
             throw ValidationError(
-                "--metrics-listen takes an address of this machine, and a port: 0.0.0.0:7303, 127.0.0.1:7303 or [::]:7303")
+                "--metrics-listen takes an address of this host, and a port: 0.0.0.0:7303, 127.0.0.1:7303 or [::]:7303")
         }
         return place
     }
@@ -185,7 +185,7 @@ struct Run: AsyncParsableCommand {
         let files = [self.tlsCertFile, self.tlsPrivateKeyFile, self.clientCaFile].compactMap(\.self)
         guard !files.isEmpty else { return nil }
         guard files.count == 3 else {
-            throw ValidationError("--tls-cert-file, --tls-private-key-file and --client-ca-file are given together")
+            throw ValidationError("--tls-cert-file, --tls-private-key-file and --client-ca-file must be given together")
         }
         return TLSFiles(certificate: files[0], key: files[1], authorities: files[2])
     }
@@ -212,7 +212,8 @@ struct Run: AsyncParsableCommand {
         if text.hasPrefix("unix:"), text != "unix:" { text = "unix:" + absolutePath(String(text.dropFirst("unix:".count))) }
         let isSecured = try self.listenFiles() != nil
         guard !isSecured || !text.hasPrefix("unix:") else {
-            throw ValidationError("--tls-cert-file is for --listen HOST:PORT; a socket is the owner's alone, and needs no TLS")
+            throw ValidationError(
+                "--tls-cert-file requires --listen HOST:PORT; a socket is private to its owner, and needs no TLS")
         }
         do throws(ListenError) {
             return try ListenAddress(text, isSecured: isSecured || self.kubernetes.isGiven)

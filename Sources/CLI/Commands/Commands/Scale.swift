@@ -6,10 +6,10 @@ internal import Resources
 
 struct Scale: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Change how many members a cluster has.",
+        abstract: "Change the number of members of a cluster.",
         discussion: """
-            Changes spec.replicas; the controller adds or removes one member after the other, and --timeout waits for that. A \
-            spec file that has the cluster stays as it is, and the command says so: what it says counts again once it changes.
+            Sets spec.replicas. The controller adds or removes one member at a time, and --timeout waits for that. The \
+            cluster's spec file is not edited: its value applies again when it changes in the file.
 
             Examples:
               quorate scale orders --replicas 5
@@ -23,7 +23,7 @@ struct Scale: ControllerCommand {
     @Argument(help: "The cluster's name after its kind, as in: ec orders.", completion: .names(.ofKind))
     var name: String?
 
-    @Option(name: .long, help: ArgumentHelp("How many members it is to have.", valueName: "n"))
+    @Option(name: .long, help: ArgumentHelp("The desired number of members.", valueName: "n"))
     var replicas: Int
 
     @Option(
@@ -47,11 +47,11 @@ struct Scale: ControllerCommand {
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }
         if cluster.spec.paused {
-            let words = "\(name) is paused: no member comes or goes until  quorate resume \(name)"
+            let words = "\(name) is paused: no member is added or removed until you run  quorate resume \(name)"
             guard self.timeout == nil else { throw CommandError(.failed, words) }
             return context.note("\(words)\n")
         }
-        guard let timeout else { return context.note("Not there yet: \(state). --timeout 10m waits for it.\n") }
+        guard let timeout else { return context.note("Scaling is in progress: \(state). To wait for it, add --timeout 10m.\n") }
         try await self.awaitSize(of: cluster, for: timeout, in: context)
     }
 
@@ -80,7 +80,8 @@ struct Scale: ControllerCommand {
             return nil
         }
         let doing = cluster.doing.map { "; \($0)" } ?? ""
-        return "\(status.readyReplicas) of \(Human.count(wanted, "member")) ready, \(status.members.count) there\(doing)"
+        return "\(Human.count(wanted, "member")) wanted, \(status.members.count) present, \(status.readyReplicas) "
+            + "ready\(doing)"
     }
 
     /// What the change means for the spec file that the cluster stands in; nil where there is none, or where it says the same.
@@ -88,6 +89,7 @@ struct Scale: ControllerCommand {
         guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
         let differences = note.differences(from: cluster)
         guard let difference = differences.first(where: { $0.hasPrefix("spec.replicas ") }) else { return nil }
-        return "\(difference). It stays so until that part of the file changes: write \(cluster.spec.replicas) into it too."
+        return "\(difference). This lasts until that field changes in the file, so set it to \(cluster.spec.replicas) "
+            + "there too."
     }
 }

@@ -12,13 +12,13 @@ internal import Simulation
 /// Runs simulated clusters, each from a seed.
 struct Simulate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Simulate clusters from seeds, with everything going wrong that can.",
+        abstract: "Run deterministic simulations of clusters with injected faults.",
         discussion: """
-            Each seed runs two simulations, in virtual time. In one, members run alone (consensus, log, database, store, \
-            watches) while their machines crash, and disks and network fail. In the other, the controller runs a cluster of \
-            such members: it is made, scaled, loses a member's data, fills its databases, loses its quorum, and is restored. \
-            Clients write and read meanwhile, and what they saw is checked. A seed decides everything: the same seed gives \
-            the same run and the same trace, on any machine. The exit code is 0 where every promise was kept.
+            Each seed runs two simulations in virtual time. In the first, members run alone (Raft, WAL, database, store, \
+            watches) while hosts crash, and disks and the network fail. In the second, the controller manages a cluster that \
+            is created and scaled, loses a member's data, fills its databases, loses quorum, and is restored. Clients write \
+            and read throughout, and their histories are checked. The same seed gives the same run and trace on any host. \
+            Exits with 0 if no invariant was violated.
 
             With --only liveness, a third simulation runs instead: faults overlap with each other and with the controller's \
             changes, and the controller must never stall.
@@ -40,7 +40,7 @@ struct Simulate: AsyncParsableCommand {
     @Option(help: "The first seed.")
     var seed: UInt64 = 1
 
-    @Option(help: "How many seeds, one after another.")
+    @Option(help: "The number of consecutive seeds.")
     var count: UInt64?
 
     @Option(help: "Continue with further seeds for this many seconds.")
@@ -49,10 +49,10 @@ struct Simulate: AsyncParsableCommand {
     @Option(help: "Run only one simulation: members alone, clusters with their controller, or the controller's liveness.")
     var only: Part?
 
-    @Flag(help: "Print only runs that broke a promise, and the sum.")
+    @Flag(help: "Print only the failed runs and the summary.")
     var quiet = false
 
-    @Flag(help: "End with the first run that broke a promise.")
+    @Flag(help: "Stop at the first failed run.")
     var first = false
 
     @Option(help: "Append the results of all runs to this file, as a line of JSON.", completion: .file())
@@ -61,14 +61,14 @@ struct Simulate: AsyncParsableCommand {
     @Option(help: "The name of the run in the ledger's line.")
     var commit = ""
 
-    @Flag(help: "Make members skip the sync of their logs, to check that the simulation notices.")
+    @Flag(help: "Make members skip WAL syncs, to check that the simulation notices.")
     var withoutSync = false
 
-    @Flag(help: "Instead of members, run the controller: each effect of each scenario meets each fault.")
+    @Flag(help: "Simulate the controller instead, injecting each fault at each effect of each scenario.")
     var controller = false
 
     #if QUORATE_PLANTED_BUGS
-        @Option(help: "A mistake that all members make; by default none.")
+        @Option(help: "A bug to plant in all members. The default is none.")
         var bug: String?
     #endif
 
@@ -109,7 +109,7 @@ struct Simulate: AsyncParsableCommand {
             let only = self.only.map { " --only \($0.rawValue)" } ?? ""
             let again = sum.failed.prefix(10).map { "quorate simulate --seed \($0)\(only)" }.joined(separator: "\n  ")
             throw CommandError(
-                .failed, "\(sum.failed.count) of \(sum.seeds) runs broke a promise; to see them again:\n  \(again)")
+                .failed, "\(sum.failed.count) of \(sum.seeds) runs violated an invariant; to reproduce:\n  \(again)")
         }
     }
 
@@ -121,9 +121,9 @@ struct Simulate: AsyncParsableCommand {
         let outcome = await FaultSweep.everything()
         for failure in outcome.failures { Terminal.write("\(failure)\n", to: STDOUT_FILENO) }
         guard outcome.failures.isEmpty else {
-            throw CommandError(.failed, "\(outcome.failures.count) promises were broken in \(outcome.runs) runs")
+            throw CommandError(.failed, "\(outcome.failures.count) invariants were violated in \(outcome.runs) runs")
         }
-        Terminal.write("\(outcome.runs) runs of the controller, each with a fault: all end as they should\n", to: STDOUT_FILENO)
+        Terminal.write("\(outcome.runs) runs of the controller, each with a fault: all passed\n", to: STDOUT_FILENO)
     }
 
     private func plantBug() throws {

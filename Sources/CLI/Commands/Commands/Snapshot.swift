@@ -8,7 +8,7 @@ struct Snapshot: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Take a snapshot of a cluster now.",
         discussion: """
-            Ctrl-C with --wait withdraws the snapshot unless it has begun.
+            With --wait, Ctrl-C withdraws the request unless the snapshot has started.
 
             Examples:
               quorate snapshot orders --wait
@@ -38,7 +38,7 @@ struct Snapshot: ControllerCommand {
             try await context.client.create(object, for: cluster, at: context.now)
         }
         guard self.wait else {
-            context.print("\(created.reference) created; follow it with:  quorate get es \(created.metadata.name) --watch")
+            context.print("\(created.reference) created; to watch it:  quorate get es \(created.metadata.name) --watch")
             return
         }
         let artifact = try await RequestCancellation.guarding(created, in: context) {
@@ -59,7 +59,7 @@ struct Snapshot: ControllerCommand {
             case .failed: throw CommandError(.failed, "\(created.reference): \(seen.status.message)")
             case .succeeded:
                 guard let artifact = seen.status.artifact else {
-                    throw CommandError(.failed, "\(created.reference) succeeded and names no snapshot")
+                    throw CommandError(.failed, "\(created.reference) succeeded, but names no snapshot")
                 }
                 return artifact
             }
@@ -72,8 +72,8 @@ struct Snapshot: ControllerCommand {
         let end = order.end.map { " until \($0)" } ?? ""
         return CommandError(
             .failed,
-            "\(order.reference) cannot be taken: \(order.status.message)\nThe controller goes on trying\(end). "
-                + "Follow it with:  quorate get es \(order.metadata.name) --watch")
+            "\(order.reference) cannot be taken: \(order.status.message)\nThe controller keeps retrying\(end). To "
+                + "watch it:  quorate get es \(order.metadata.name) --watch")
     }
 }
 

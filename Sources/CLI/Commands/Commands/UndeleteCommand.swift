@@ -10,21 +10,22 @@ struct UndeleteOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Bring back only the missing keys with this prefix, while the cluster runs.",
+            "Restore only the missing keys with this prefix, into the running cluster.",
             discussion: """
-                Keys that are there stay as they are, with whatever was written to them since. "" stands for all keys.
+                Existing keys are not changed. \"\" means all keys.
                 """, valueName: "prefix"))
     var prefix: String?
 
-    @Option(name: .long, help: ArgumentHelp("With --prefix: leave out keys that a later revision deleted.", valueName: "n"))
+    @Option(name: .long, help: ArgumentHelp("With --prefix: skip keys that were deleted after this revision.", valueName: "n"))
     var deletedUntil: Int64?
 
-    @Flag(name: .long, help: "With --prefix: also bring back keys whose lease has ended, without a lease.")
+    @Flag(name: .long, help: "With --prefix: also restore keys whose lease has expired, without a lease.")
     var endedLeases = false
 
     @Option(
         name: .long,
-        help: ArgumentHelp("With --prefix and --approve: write only if this is still the list that was shown.", valueName: "id")
+        help: ArgumentHelp(
+            "With --prefix and --approve: write only if the list of keys is still the one that was shown.", valueName: "id")
     )
     var list: String?
 
@@ -32,9 +33,9 @@ struct UndeleteOptions: ParsableArguments {
 
     func validate() throws {
         guard self.isGiven || (self.deletedUntil == nil && !self.endedLeases && self.list == nil) else {
-            throw ValidationError("--deleted-until, --ended-leases and --list are for keys that come back; give --prefix too.")
+            throw ValidationError("--deleted-until, --ended-leases and --list require --prefix.")
         }
-        if let deletedUntil, deletedUntil < 1 { throw ValidationError("--deleted-until is 1 or more.") }
+        if let deletedUntil, deletedUntil < 1 { throw ValidationError("--deleted-until must be at least 1.") }
     }
 }
 
@@ -64,7 +65,7 @@ struct UndeleteCommand {
         var result: UndeleteResult?
         var failure: UndeleteFailure?
         if self.isApproved, self.options.list == nil, let moment = self.moment.toTime, let ago = moment.ago {
-            context.note("\(Human.age(ago.duration)) ago is \(moment.time.rfc3339), counted from now.\n")
+            context.note("\(Human.age(ago.duration)) ago is \(moment.time.rfc3339).\n")
         }
         try await context.client.undelete(self.order, in: self.cluster) { news in
             if let key = news.key { keys.append(key) }
@@ -82,10 +83,15 @@ struct UndeleteCommand {
             let hint = findings.map { "\nTo write the keys of this list:  \(self.approval(of: $0.list))" } ?? ""
             throw CommandError(failure.isRefusal ? .unsafe : .failed, failure.message + (failure.isRefusal ? hint : ""))
         }
-        guard let findings else { throw CommandError(.failed, "the controller broke off; nothing was written") }
+        guard let findings else {
+            throw CommandError(.failed, "the connection to the controller was lost; nothing was written")
+        }
         guard !findings.list.isEmpty else { return }
         guard !self.isApproved else {
-            throw CommandError(.failed, "the controller broke off; the same command brings back what is still missing")
+            throw CommandError(
+                .failed,
+                "the connection to the controller was lost; run the same command to restore the keys that are "
+                    + "still missing")
         }
         throw CommandError.preview("Nothing was written. To write these keys:  \(self.approval(of: findings.list))")
     }
@@ -98,8 +104,8 @@ struct UndeleteCommand {
         let reason = result.stopped.map { ": \($0)" } ?? ""
         throw CommandError(
             .failed,
-            "\(Human.count(Int(result.failed + result.untried), "key")) not written\(reason)\n"
-                + "What came back stays. The same command without --list goes on with the rest.")
+            "\(Human.count(Int(result.failed + result.untried), "key")) not written\(reason)\nThe keys that were "
+                + "restored are kept. To continue, run the same command without --list.")
     }
 
     /// The command that writes exactly what was shown.

@@ -5,11 +5,10 @@ internal import Rendering
 
 struct Validate: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check specs; needs no controller.",
+        abstract: "Validate spec files, without a controller.",
         discussion: """
-            Prints every error of every file with line and column, and warnings. Ends with code 2 when there is an error. \
-            An object in two files is one, too. \
-            Time zones are looked up where this machine has the database of them.
+            Prints every error and warning with its file, line and column, and exits with code 2 if there is an error. An \
+            object that is defined in two files is an error. Time zones are checked if this host has a time zone database.
 
             Examples:
               quorate validate orders.yaml
@@ -17,7 +16,8 @@ struct Validate: ParsableCommand {
             """)
 
     @Argument(
-        help: ArgumentHelp("Files and directories of specs; - is standard input.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Spec files, directories of spec files, or - for standard input.", valueName: "file"),
+        completion: .file())
     var files: [String]
 
     func run() throws {

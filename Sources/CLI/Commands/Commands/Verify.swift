@@ -7,14 +7,14 @@ internal import Rendering
 struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Check a snapshot, a data directory or a whole backup store: every page, row, record and checksum.",
+        abstract: "Verify a snapshot, a data directory or a backup store: every page, row, record and checksum.",
         discussion: """
-            Reads files of etcd with no etcd running, and changes nothing. Takes a snapshot, a member/snap/db, a data \
-            directory, or a directory of *.wal. Do not verify the directory of a member that runs.
+            Reads etcd's files without a running etcd, and changes nothing. Takes a snapshot, a member/snap/db file, a data \
+            directory or a directory of *.wal files. Do not verify the directory of a running member.
 
-            Of a backup store it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored.
+            For a backup store, it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored.
 
-            Ends with 0 when all is sound, with 1 when something is damaged or cannot be read.
+            Exits with 0 if everything is intact, and with 1 if anything is damaged or unreadable.
 
             Examples:
               quorate verify backups/orders/orders-20261122T230000Z.snapshot
@@ -23,11 +23,11 @@ struct VerifyCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "A snapshot, a database, a data directory, a directory of *.wal, or a backup store; a path or URI.",
+        help: "A snapshot, a database, a data directory, a directory of *.wal files or a backup store, as a path or URI.",
         completion: .file(), transform: { try Files.local($0) })
     var path: String
 
-    @Flag(name: .long, help: "Print the verdict as JSON.")
+    @Flag(name: .long, help: "Print the result as JSON.")
     var json = false
 
     func run() throws {

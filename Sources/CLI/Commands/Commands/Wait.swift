@@ -6,10 +6,10 @@ internal import YAML
 
 struct Wait: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Wait until an object has a condition, or is gone.",
+        abstract: "Wait until an object has a condition, or is deleted.",
         discussion: """
-            A condition counts once the controller has seen the newest spec. Ends with code 1 when the time is up, and says \
-            how things stand. `quorate describe NAME` shows the conditions of a cluster.
+            A condition counts only after the controller has observed the latest spec. On a timeout, the command prints the \
+            current state and exits with code 1. `quorate describe NAME` lists a cluster's conditions.
 
             Examples:
               quorate wait ec/orders --for=condition=Available --timeout 60s
@@ -25,7 +25,7 @@ struct Wait: ControllerCommand {
             if word == "delete" { return .gone }
             let parts = word.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
             guard (2...3).contains(parts.count), parts[0] == "condition", !parts.contains("") else {
-                throw ValidationError("there are delete, condition=TYPE and condition=TYPE=STATUS")
+                throw ValidationError("use delete, condition=TYPE or condition=TYPE=STATUS")
             }
             return .condition(parts[1], status: parts.count > 2 ? parts[2] : "True")
         }
@@ -67,7 +67,7 @@ struct Wait: ControllerCommand {
         let deadline = context.clock.uptime() + self.timeout.duration
         var first: String?
         while true {
-            var state = "it is still there"
+            var state = "it still exists"
             do {
                 let object = try await context.client.get(type, name)
                 switch self.goal {
@@ -103,7 +103,7 @@ struct Wait: ControllerCommand {
         let present = condition["status"]?.string ?? "Unknown"
         // What was found of an older spec says nothing about this one.
         if let seen = condition["observedGeneration"]?.int, seen < Int128(object.metadata.generation) {
-            return "the controller has not looked at its newest spec yet"
+            return "the controller has not observed its latest spec yet"
         }
         if present.lowercased() == status.lowercased() { return nil }
         return "\(type) is \(present): \(condition["message"]?.string ?? "")"

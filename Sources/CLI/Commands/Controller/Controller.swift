@@ -289,7 +289,7 @@ enum Controller {
         // To look makes no memory, and a controller that runs has its own to itself.
         if try !options.store.isEmpty || RealDisk().stat(directory) != nil {
             do { memory = try await self.openMemory(options, nil, connector, clock, log) } catch {
-                log.warning("machines that have joined are not asked: \(error)")
+                log.warning("joined hosts cannot be contacted: \(error)")
             }
         }
         var failure: CommandError?
@@ -325,7 +325,7 @@ enum Controller {
         var configuration = EmbeddedStoreConfiguration()
         configuration.onFatal = { reason in
             // Everything acknowledged is on the disk. Only a restart can find out what else is.
-            Terminal.write("fatal: the controller's store: \(reason)\n", to: STDERR_FILENO)
+            Terminal.write("fatal: the controller's state store: \(reason)\n", to: STDERR_FILENO)
             _exit(1)
         }
         // What Kubernetes has is never mixed with the state of a controller without it.
@@ -336,7 +336,7 @@ enum Controller {
             let kept = CompactingStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
             return Memory(client: kept, isAlone: true, kubernetes: state) { try? await store.close() }
         } catch {
-            throw CommandError(.failed, "the controller's store \(directory): \(error)")
+            throw CommandError(.failed, "the controller's state store \(directory): \(error)")
         }
     }
 

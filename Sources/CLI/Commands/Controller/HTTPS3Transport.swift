@@ -56,16 +56,16 @@ struct HTTPS3Transport: S3Transport {
     private static func reason(_ error: any Error, _ limit: Duration) -> String {
         switch error {
         case let error as NIOConnectionError:
-            return error.connectionErrors.first.map { Self.reason($0.error, limit) } ?? "its name is unknown"
+            return error.connectionErrors.first.map { Self.reason($0.error, limit) } ?? "its name cannot be resolved"
         case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
-        case let error as HTTPClientError where error == .deadlineExceeded: return "not within \(limit)"
+        case let error as HTTPClientError where error == .deadlineExceeded: return "no response within \(limit)"
         case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
-        case is ResponseAccumulator.ResponseTooBigError: return "it sends more than was asked for"
+        case is ResponseAccumulator.ResponseTooBigError: return "it sent more than was requested"
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
-            return "no trusted authority has signed its certificate; name the authority in caFile"
+            return "its certificate is not signed by a trusted CA; set caFile"
         }
     }
 }

@@ -27,17 +27,17 @@ struct NotReadyReason: Hashable {
         if let storeProblem {
             obstacles.append(
                 NotReadyReason(
-                    "the controller's store takes no changes: \(storeProblem.reason)",
-                    detail: "the controller's store: \(storeProblem)"))
+                    "the controller's state store accepts no writes: \(storeProblem.reason)",
+                    detail: "the controller's state store: \(storeProblem)"))
         }
         switch standing {
         case .leads: break
-        case .waits: if isAlone { obstacles.append(NotReadyReason("the controller does not lead yet")) }
+        case .waits: if isAlone { obstacles.append(NotReadyReason("the controller is not the leader yet")) }
         case .reads: obstacles.append(NotReadyReason("the controller has not read all clusters yet"))
         case .lags(let lag):
             guard lag > Self.longestLag else { break }
             obstacles.append(
-                NotReadyReason("the controller has not heard of changes to clusters for \(lag.components.seconds) seconds"))
+                NotReadyReason("the controller's watch of clusters is \(lag.components.seconds) seconds behind"))
         }
         return obstacles
     }

@@ -27,7 +27,7 @@ struct ServiceManager: Sendable {
     func tell(_ news: News, warn: (String) -> Void) {
         guard let socket = self.socket, !socket.isEmpty else { return }
         if let reason = Self.send(news.rawValue, to: socket) {
-            warn("the service manager, at NOTIFY_SOCKET \(socket), could not be told \(news.rawValue): \(reason)")
+            warn("could not send \(news.rawValue) to the service manager at NOTIFY_SOCKET \(socket): \(reason)")
         }
     }
 

@@ -26,13 +26,13 @@ struct DashboardSite: Sendable {
     func respond(to request: HTTP1Request) async -> HTTP1Response {
         // Another site can give its own name this machine's address, and have a visitor's browser ask under that name.
         guard request.headers["host"].count == 1, Self.isLoopback(request.headers["host"][0]) else {
-            return Self.text(.forbidden, "This address is for browsers on its own machine.")
+            return Self.text(.forbidden, "This address is only for browsers on the same host.")
         }
         let parts = request.path.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
         guard parts.count >= 2, parts[0].isEmpty, Self.isEqual(parts[1], self.token) else {
-            return Self.text(.notFound, "Open the whole address that quorate dashboard has printed.")
+            return Self.text(.notFound, "Open the full URL that quorate dashboard printed.")
         }
-        guard request.method == .GET else { return Self.text(.methodNotAllowed, "Nothing can be changed here.") }
+        guard request.method == .GET else { return Self.text(.methodNotAllowed, "The dashboard is read-only.") }
         guard parts.count == 3 else {
             return HTTP1Response(.permanentRedirect, headers: Self.headers(["location": "/\(self.token)/"]))
         }
@@ -120,7 +120,7 @@ struct DashboardSite: Sendable {
         var status = stat()
         guard path.hasSuffix(".html"), unsafe lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
             let page = try? InputFile.read(path)
-        else { return Self.text(.notFound, "The report is not an HTML file on this machine: \(path)") }
+        else { return Self.text(.notFound, "The report is not an HTML file on this host: \(path)") }
         // Its scripts draw it. They can neither ask for anything nor read what this address has.
         let policy = """
             sandbox allow-scripts allow-modals; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'

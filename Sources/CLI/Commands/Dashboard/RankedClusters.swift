@@ -36,7 +36,7 @@ enum RankedClusters {
             return cluster.troubles
         } catch {
             // The others are shown all the same.
-            return [Trouble(what: "Cannot be judged", message: error.message, remedy: "", urgency: 0, isGrave: false)]
+            return [Trouble(what: "Unknown health", message: error.message, remedy: "", urgency: 0, isGrave: false)]
         }
     }
 

@@ -77,7 +77,7 @@ struct ControllerStage: DrillStage {
             case .failed: throw DrillError(.failed, "the restore failed: \(seen.status.message)")
             default:
                 guard self.clock.uptime() - start < Self.longestRestore else {
-                    throw DrillError(.failed, "the restore does not end: \(seen.status.message)")
+                    throw DrillError(.failed, "the restore did not finish: \(seen.status.message)")
                 }
                 try await self.clock.sleep(for: .milliseconds(100))
             }

@@ -29,7 +29,7 @@ enum DrillCopy {
             let (copy, notes) = cluster.copy(
                 forDrill: order.spec, in: directory.path, from: source.uri, resolve: { absolutePath($0) })
             try self.requireSpace(for: source.sizeBytes, cluster.spec.replicas, in: directory.path)
-            note("A copy of \(cluster.metadata.name) is made in \(directory.path). \(source.text)\n")
+            note("Creating a copy of \(cluster.metadata.name) in \(directory.path). \(source.text)\n")
             try ControllerStage.write(copy, to: directory.spec, disk)
             var report = try await self.withController(in: directory) {
                 try await self.drill(order, directory, source.text, disk, note)
@@ -38,7 +38,7 @@ enum DrillCopy {
             do {
                 try directory.remove(on: disk)
             } catch {
-                note("\(directory.path) could not be removed, and the next drill tries again: \(error)\n")
+                note("\(directory.path) could not be removed; the next drill will retry: \(error)\n")
             }
             return report
         } catch {
@@ -54,7 +54,8 @@ enum DrillCopy {
         guard let free = freeBytes(at: path), free < need else { return }
         throw CommandError(
             .unsafe,
-            "\(path) has \(Human.bytes(free)) free, and the copy may need \(Human.bytes(need)); TMPDIR names another place")
+            "\(path) has \(Human.bytes(free)) free, but the copy may need \(Human.bytes(need)); set TMPDIR to "
+                + "another directory")
     }
 
     private static func drill(
@@ -99,7 +100,7 @@ enum DrillCopy {
             group.addTask { try await body() }
             defer { group.cancelAll() }
             guard let report = try await group.next() ?? nil else {
-                throw CommandError(.failed, "the drill was ended; its copy is removed")
+                throw CommandError(.failed, "the drill was interrupted; its copy was removed")
             }
             return report
         }
@@ -134,8 +135,8 @@ enum DrillCopy {
     private static func source(
         _ snapshot: (uri: String, revision: Int64, takenAt: Timestamp, sizeBytes: Int64)?
     ) -> Source {
-        guard let snapshot else { return Source(uri: nil, text: "There is no snapshot of it, so the copy begins empty.") }
-        let text = "It begins with revision \(snapshot.revision), from the snapshot of \(snapshot.takenAt): \(snapshot.uri)"
+        guard let snapshot else { return Source(uri: nil, text: "The cluster has no snapshot, so the copy starts empty.") }
+        let text = "It starts at revision \(snapshot.revision), from the snapshot of \(snapshot.takenAt): \(snapshot.uri)"
         return Source(uri: snapshot.uri, text: text, sizeBytes: snapshot.sizeBytes)
     }
 }

@@ -23,7 +23,7 @@ struct DrillDirectory: Sendable {
         guard unsafe mkdtemp(&template) != nil else {
             let reason = unsafe String(cString: strerror(errno))
             throw CommandError(
-                .failed, "\(self.parent): no directory for the drill can be made: \(reason); TMPDIR names another place")
+                .failed, "\(self.parent): cannot create a directory for the drill: \(reason); set TMPDIR to another directory")
         }
         let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
         let lock = try disk.open("\(path)/lock", .create)

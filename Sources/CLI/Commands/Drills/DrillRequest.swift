@@ -43,7 +43,9 @@ struct DrillRequest: Sendable {
         let cluster = clusters.first { $0.metadata.name == name }
         if cluster == nil, !clusters.isEmpty {
             let found = clusters.map(\.metadata.name).joined(separator: ", ")
-            throw CommandError(.usage, "the files have no cluster \"\(name)\", but \(found); is \"\(name)\" a scenario? --list")
+            throw CommandError(
+                .usage,
+                "the files have no cluster \"\(name)\", only \(found); if \"\(name)\" is meant as a scenario, see --list")
         }
         return DrillRequest(spec: spec, cluster: cluster)
     }

@@ -65,13 +65,13 @@ struct DrillSchedules: Sendable {
 
     private func hold(_ drill: EtcdDrill) async {
         let name = drill.metadata.name
-        self.log.info("the drill \(name) begins", metadata: ["cluster": "\(drill.spec.clusterRef)"])
+        self.log.info("the drill \(name) is starting", metadata: ["cluster": "\(drill.spec.clusterRef)"])
         do {
             let code = try await SubProgram.run(
                 ["drill", "--scheduled", name, "--server", self.server], in: self.workingDirectory,
                 log: "\(self.logDirectory)/drills.log", clock: self.clock)
             let level: Logger.Level = code == 0 ? .info : .warning
-            self.log.log(level: level, "the drill \(name) ended with code \(code): quorate describe ed \(name)")
+            self.log.log(level: level, "the drill \(name) exited with code \(code): quorate describe ed \(name)")
         } catch {
             self.log.error("the drill \(name) did not run: \(error)")
         }

@@ -47,7 +47,7 @@ extension DrillCommand {
             }
             defer { group.cancelAll() }
             guard let report = try await group.next() ?? nil else {
-                throw CommandError(.failed, "the drill was ended; what it did to the cluster is undone")
+                throw CommandError(.failed, "the drill was interrupted; its changes to the cluster were undone")
             }
             return report
         }
@@ -57,7 +57,7 @@ extension DrillCommand {
     private static func requireMembersHere(_ cluster: EtcdCluster) throws {
         for member in cluster.status.members {
             guard let pid = member.pid, try MemberProcesses().runs(pid, on: member.dataDirectory) else {
-                throw CommandError(.unsafe, "\(member.name) does not run on this machine: run the drill where it does")
+                throw CommandError(.unsafe, "\(member.name) does not run on this host: run the drill on the member's host")
             }
         }
     }
@@ -73,7 +73,7 @@ extension DrillCommand {
         guard ready >= 3, ready == cluster.spec.replicas, cluster.status.operation == nil else {
             return "\(name) has \(ready) of \(cluster.spec.replicas) members ready"
                 + (cluster.status.operation.map { ", and is busy: \($0.intent)" } ?? "")
-                + "; a live drill needs at least 3, all of them ready, and nothing in flight"
+                + "; a live drill needs at least 3 members, all ready, and no operation in progress"
         }
         guard cluster.status.backup.lastSnapshot != nil else {
             return "\(name) has no snapshot; take one first: quorate snapshot \(name) --wait"
@@ -85,11 +85,12 @@ extension DrillCommand {
         if self.yes { return }
         let name = cluster.metadata.name
         let steps = spec.steps.map { "  \($0.rawValue): \($0.explanation)" }.joined(separator: "\n")
-        let meaning = "This happens to \(name) itself, while \(spec.load.clients) clients write to it:\n\(steps)"
+        let meaning = "This will be done to \(name) itself, while \(spec.load.clients) clients write to it:\n\(steps)"
         guard Terminal.canAsk() else {
-            throw CommandError(.unsafe, "\(meaning)\n  There is no terminal to ask on: --yes begins without asking.")
+            throw CommandError(
+                .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --yes to start without one.")
         }
-        Terminal.write("\(meaning)\nType the name to go on: ", to: STDERR_FILENO)
-        guard readLine() == name else { throw CommandError(.unsafe, "nothing was done: that was not \"\(name)\"") }
+        Terminal.write("\(meaning)\nType the name to confirm: ", to: STDERR_FILENO)
+        guard readLine() == name else { throw CommandError(.unsafe, "nothing was done: you did not type \"\(name)\"") }
     }
 }

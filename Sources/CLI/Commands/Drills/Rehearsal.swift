@@ -128,7 +128,7 @@ struct Rehearsal: Sendable {
         _ connection: any EtcdConnection, _ status: StatusResponse?, _ report: inout RehearsalReport
     ) async throws {
         let revision = report.restored.revision
-        report.checks.append("every page and row of the restored database is sound")
+        report.checks.append("every page and row of the restored database is intact")
         if let status {
             // A lease that had little time left may have expired already.
             guard status.header.revision >= revision else {
@@ -136,7 +136,7 @@ struct Rehearsal: Sendable {
             }
             report.checks.append("a member started on it, and became leader at revision \(revision)")
         } else {
-            report.checks.append("a member started on it, and asks clients for a user")
+            report.checks.append("a member started on it, and requires authentication")
         }
         guard !report.restored.isAuthEnabled else {
             return report.skipped.append("reading and writing keys: authentication is enabled in the restored data")
@@ -147,7 +147,7 @@ struct Rehearsal: Sendable {
         let key = Array("/quorate/rehearsal".utf8)
         _ = try await connection.put(PutRequest(key: key, value: key))
         guard try await connection.range(RangeRequest(key: key)).kvs.first?.value == key else {
-            throw CommandError(.failed, "the member acknowledged a write, and does not return it")
+            throw CommandError(.failed, "the member acknowledged a write, but does not return it")
         }
         report.checks.append("it accepts a write, and returns it")
     }

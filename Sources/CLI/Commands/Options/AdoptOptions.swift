@@ -13,17 +13,17 @@ struct AdoptRuntimeOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The controller's machine, at the address by which the old members reach it.",
+            "Run new members on the controller's host, at this address. The old members must be able to reach it.",
             valueName: "address"))
     var address: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Machines that joined: all, or names with commas between them.", valueName: "names"))
+            "Run new members on joined hosts: all, or comma-separated names.", valueName: "names"))
     var machines: String?
 
-    @Option(name: .long, help: "native or etcd; by default native, if it supports the cluster's release.")
+    @Option(name: .long, help: "native or etcd. The default is native, if it supports the cluster's version.")
     var engine: EngineType?
 
     var place: AdoptionRequest.Place? {
@@ -33,7 +33,7 @@ struct AdoptRuntimeOptions: ParsableArguments {
 
     func validate() throws {
         guard self.address == nil || self.machines == nil else {
-            throw ValidationError("New members run on the controller's machine or on others: --address or --machines.")
+            throw ValidationError("--address and --machines cannot be combined.")
         }
         guard self.address?.isEmpty != true, self.machines?.isEmpty != true else {
             throw ValidationError("--address takes an address; --machines takes names, or all.")
@@ -44,53 +44,55 @@ struct AdoptRuntimeOptions: ParsableArguments {
 /// How the members of the etcd cluster are asked, with the flags that etcdctl has.
 struct AdoptAccessOptions: ParsableArguments {
     @Option(
-        name: .long, help: ArgumentHelp("The authority that issued its members' certificates.", valueName: "file"),
+        name: .long, help: ArgumentHelp("The CA certificate of the existing members.", valueName: "file"),
         completion: .file())
     var cacert: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("The certificate to show its members.", valueName: "file"), completion: .file())
+        name: .long, help: ArgumentHelp("The client certificate for the existing members.", valueName: "file"),
+        completion: .file())
     var cert: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("Its key; by default in the certificate's file.", valueName: "file"),
+        name: .long,
+        help: ArgumentHelp("The client certificate's key. The default is the certificate's file.", valueName: "file"),
         completion: .file())
     var key: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The key of the members' certificate authority, to issue certificates to new members.", valueName: "file"),
+            "The key of the members' CA, to issue certificates to new members.", valueName: "file"),
         completion: .file())
     var authorityKey: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("That authority's certificate, where it is not --cacert.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("That CA's certificate, if it is not --cacert.", valueName: "file"), completion: .file())
     var authorityCert: String?
 
-    @Option(name: .long, help: ArgumentHelp("The user, if it asks for one: root.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("The user, if authentication is enabled. It must be root.", valueName: "name"))
     var user: String?
 
-    @Option(name: .long, help: ArgumentHelp("The file with root's password.", valueName: "file"), completion: .file())
+    @Option(name: .long, help: ArgumentHelp("The file with the root password.", valueName: "file"), completion: .file())
     var passwordFile: String?
 
     func validate() throws {
         guard self.user == nil || self.user == "root" else {
-            throw ValidationError("Only etcd's user root may change members: --user root --password-file FILE.")
+            throw ValidationError("Only the root user can change members: use --user root --password-file FILE.")
         }
         guard self.user == nil || self.passwordFile != nil else {
-            throw ValidationError("The controller needs root's password too: put it into a file, and name --password-file.")
+            throw ValidationError("The controller needs the root password too: put it in a file, and give --password-file.")
         }
         guard self.authorityKey != nil || self.authorityCert == nil else {
             throw ValidationError(
-                "--authority-cert needs --authority-key: that authority issues the new members' certificates.")
+                "--authority-cert requires --authority-key, to issue the new members' certificates.")
         }
         guard self.authorityKey == nil || self.authorityCert != nil || self.cacert != nil else {
-            throw ValidationError("--authority-key needs the authority's certificate: --cacert, or --authority-cert.")
+            throw ValidationError("--authority-key requires the CA certificate: give --cacert or --authority-cert.")
         }
         guard self.key == nil || self.cert != nil else {
-            throw ValidationError("--key needs --cert: the certificate that the key belongs to.")
+            throw ValidationError("--key requires --cert, the certificate that belongs to the key.")
         }
     }
 
@@ -137,7 +139,7 @@ struct AdoptServerOptions: ParsableArguments {
 
     func validate() throws {
         if let namespace, namespace.isEmpty || namespace.contains("/") {
-            throw ValidationError("\(quoted(namespace)) is not a namespace; leave it out for the default.")
+            throw ValidationError("\(quoted(namespace)) is not a valid namespace; omit it for the default.")
         }
     }
 

@@ -6,11 +6,11 @@ struct KubeconfigOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The kubeconfig, instead of KUBECONFIG or ~/.kube/config; in a pod the default is its service account.",
+            "The kubeconfig file. The default is KUBECONFIG or ~/.kube/config, or in a pod its service account.",
             valueName: "file"), completion: .file())
     var kubeconfig: String?
 
-    @Option(name: .long, help: ArgumentHelp("The context of the kubeconfig, instead of its current one.", valueName: "name"))
+    @Option(name: .long, help: ArgumentHelp("The kubeconfig context. The default is the current context.", valueName: "name"))
     var context: String?
 
     var choice: KubeconfigChoice { KubeconfigChoice(file: self.kubeconfig, context: self.context) }

@@ -10,10 +10,10 @@ struct KubernetesRunOptions: ParsableArguments {
     @Flag(
         name: .long,
         help: ArgumentHelp(
-            "Look after the clusters of Kubernetes, and keep the state there.",
+            "Run as a Kubernetes operator, and keep the state in Kubernetes.",
             discussion: """
-                In a pod by its service account, elsewhere by a kubeconfig. Specs are objects of Kubernetes then, and members \
-                run in pods. What is in --data-dir may be gone at each start.
+                Uses the service account in a pod, and a kubeconfig elsewhere. Specs are Kubernetes objects, and members run \
+                in pods. --data-dir does not need to be persistent.
                 """))
     var kubernetes = false
 
@@ -22,7 +22,7 @@ struct KubernetesRunOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "With --kubernetes: look after this namespace alone, and keep the state there; by default all namespaces.",
+            "With --kubernetes: manage only this namespace, and keep the state there. The default is all namespaces.",
             valueName: "name"))
     var namespace: String?
 
@@ -35,7 +35,7 @@ struct KubernetesRunOptions: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("With --kubernetes: manage only this namespace; may be given several times.", valueName: "name"))
+        help: ArgumentHelp("With --kubernetes: manage only this namespace. Can be repeated.", valueName: "name"))
     var watchNamespace: [String] = []
 
     var isGiven: Bool { self.kubernetes }
@@ -53,17 +53,17 @@ struct KubernetesRunOptions: ParsableArguments {
         }
         guard self.kubernetes else {
             guard self.kubeconfig.words.isEmpty, self.namespace == nil else {
-                throw ValidationError("--kubeconfig, --context and --namespace are for --kubernetes: add it.")
+                throw ValidationError("--kubeconfig, --context and --namespace require --kubernetes.")
             }
             return
         }
         if let spec = specs.first {
             throw ValidationError(
-                "With --kubernetes specs are objects of Kubernetes, and no files are followed. Leave out \(spec), and type:  "
-                    + "kubectl apply -f \(spec)")
+                "With --kubernetes, specs are Kubernetes objects, and no files are watched. Omit \(spec), and "
+                    + "run:  kubectl apply -f \(spec)")
         }
         guard store == nil else {
-            throw ValidationError("--kubernetes keeps the state in Kubernetes: leave out --store, or --kubernetes.")
+            throw ValidationError("--kubernetes and --store cannot be combined.")
         }
         if let namespace, namespace.isEmpty || namespace.contains("/") {
             throw ValidationError("--namespace takes the name of a namespace, not \"\(namespace)\".")

@@ -17,34 +17,34 @@ struct RecoverOptions: ParsableArguments {
     @Flag(
         name: .long,
         help: ArgumentHelp(
-            "Look for clusters whose controller's --data-dir is lost, to take them over.",
+            "Find clusters whose controller has lost its --data-dir, and take them over.",
             discussion: """
-                Without --approve they are shown, and nothing is changed. They are looked for where this machine has members, \
-                beside --data-dir, in ./data, on machines that have joined, and in the backup stores of the spec files. To \
-                search other backup stores instead, give --store a directory or s3://BUCKET/PREFIX: a cluster then uses the \
-                store in which it was found. --store also takes a cluster.json, and a copy of a machine's /var/lib/quorate.
+                Without --approve, the clusters are only listed. The search covers members on this host, the parent of \
+                --data-dir, ./data, joined hosts, and the backup stores in the spec files. To search other backup stores \
+                instead, give --store a directory or s3://BUCKET/PREFIX; a cluster then uses the store in which it was found. \
+                --store also takes a cluster.json file, or a copy of a host's /var/lib/quorate.
                 """))
     var recover = false
 
-    @Flag(name: .long, help: "With --recover: take them over, and run on.")
+    @Flag(name: .long, help: "With --recover: take the clusters over, and keep running.")
     var approve = false
 
     @Option(
         name: .customLong("clusters"),
         help: ArgumentHelp(
-            "With --recover: only these clusters, by name or uid, with commas between them: orders,shop/carts.",
-            discussion: "The default is all that are found, except those whose controller is still running on this machine.",
+            "With --recover: only these clusters, as comma-separated names or uids, such as orders,shop/carts.",
+            discussion: "The default is every cluster that is found, unless its controller is still running on this host.",
             valueName: "names"))
     var clusterNames: String?
 
     @Flag(
         name: .long,
         help: ArgumentHelp(
-            "With --recover: give a new certificate authority to clusters whose key file is lost.",
+            "With --recover: create a new CA for clusters whose key file is lost.",
             discussion: """
-                Members learn to trust it one at a time, and the cluster takes writes all the while. Then clients need new \
-                files, by `quorate certificates client NAME`, before `quorate certificates rotate NAME` changes members over. \
-                If the members are lost too, the restored cluster uses only the new authority.
+                Members are made to trust it one at a time, and the cluster stays available. Then give clients new files with \
+                `quorate certificates client NAME`, and switch the members with `quorate certificates rotate NAME`. If the \
+                members are lost too, the restored cluster uses only the new CA.
                 """))
     var newAuthority = false
 
@@ -56,10 +56,10 @@ struct RecoverOptions: ParsableArguments {
 
     func check(isKubernetes: Bool) throws(ValidationError) {
         guard self.recover || !self.approve && !self.newAuthority && self.clusterNames == nil else {
-            throw ValidationError("--approve, --clusters and --new-authority are for --recover: add it.")
+            throw ValidationError("--approve, --clusters and --new-authority require --recover.")
         }
         guard !self.recover || !isKubernetes else {
-            throw ValidationError("With --kubernetes nothing is lost with --data-dir: leave out --recover.")
+            throw ValidationError("--recover is not needed with --kubernetes, which keeps no state in --data-dir.")
         }
     }
 

@@ -23,7 +23,7 @@ struct DirectoryReport {
         var contents = ReportContents(cluster: self.name, redaction: redaction)
         let view = DescribeView(cluster: cluster, events: [], snapshots: [], now: self.now)
         contents.setSummary(
-            ["", "The controller did not answer, or was not asked: this is what it knew last, and what members wrote since."]
+            ["", "The controller was not reached. This report has its last known state, and the members' logs."]
                 + view.troubles())
         contents.addText("describe.txt", view.lines())
         contents.addObjects("cluster.yaml", [document])
@@ -46,7 +46,7 @@ struct DirectoryReport {
             throw CommandError(.usage, "there is no \(path); give the directory that has one directory for each member")
         }
         guard cluster.metadata.name == self.name else {
-            throw CommandError(.usage, "\(path) is of the cluster \(cluster.metadata.name), not of \(self.name)")
+            throw CommandError(.usage, "\(path) belongs to the cluster \(cluster.metadata.name), not to \(self.name)")
         }
         return cluster
     }

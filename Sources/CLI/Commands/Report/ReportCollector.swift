@@ -27,7 +27,7 @@ struct ReportCollector: Sendable {
             cluster = try await self.inTime { try await self.client.get(EtcdCluster.self, self.name) }
         } catch let error as CommandError {
             let instead = "quorate report \(self.name) --directory data/\(self.name)"
-            throw CommandError(error.status, "\(error.message)\n  Without it, on the members' machine:   \(instead)")
+            throw CommandError(error.status, "\(error.message)\n  Without a controller, on the members' host:   \(instead)")
         }
         let document = try Node.read(json: cluster.json())
         var missing: [(String, any Error)] = []
@@ -94,7 +94,7 @@ struct ReportCollector: Sendable {
             }
             defer { group.cancelAll() }
             guard let result = try await group.next() ?? nil else {
-                throw CommandError(.failed, "it did not come within \(limit.components.seconds) seconds")
+                throw CommandError(.failed, "no response within \(limit.components.seconds) seconds")
             }
             return result
         }
@@ -188,8 +188,8 @@ struct ReportCollector: Sendable {
                 $0.hasPrefix(Metric.metricsTime.name) && $0.contains("member=\"\(member.name)\"")
             }
             if isSecured, isKnown { continue }
-            let why = isSecured ? "the member asks for a certificate" : "the member does not answer this machine"
-            contents.miss(file, why + (isKnown ? "; metrics/controller.txt has its last figures" : ""))
+            let why = isSecured ? "the member requires a client certificate" : "the member is unreachable from this host"
+            contents.miss(file, why + (isKnown ? "; metrics/controller.txt has its last metrics" : ""))
         }
     }
 

@@ -51,9 +51,9 @@ struct ReportContents: Sendable {
     mutating func miss(_ what: String, _ why: String) { self.missing.append(self.redaction.text("\(what): \(why)")) }
 
     static let removed = """
-        Taken out: keys and values of etcd, users, passwords, tokens, private keys, and anything that looks like one. They are \
-        replaced by \(Redaction.mark).
-        Still in it: names of clusters, members and machines, labels, addresses, and paths of files.
+        Redacted: etcd keys and values, users, passwords, tokens, private keys, and anything that looks like one. They are \
+        replaced with \(Redaction.mark).
+        Not redacted: names of clusters, members and hosts, labels, addresses, and file paths.
         """
 
     /// What the report begins with: above all, what is wrong.
@@ -74,12 +74,12 @@ struct ReportContents: Sendable {
     private static func line(_ name: String, _ width: Int) -> String {
         let about =
             switch name {
-            case "describe.txt": "the cluster at a glance: members, conditions, what is under way or blocked, backups"
+            case "describe.txt": "an overview: members, conditions, operations in progress or blocked, backups"
             case "cluster.yaml": "its spec and status"
-            case "events.txt": "what happened to it, and to its snapshots, restores and drills"
-            case "plan.txt": "what the controller would do next, and what keeps it from that"
-            case "metrics/controller.txt": "the controller's metrics; quorate_member_… are the members' own figures"
-            case _ where name.hasSuffix(".previous.log"): "the run before"
+            case "events.txt": "events of the cluster, and of its snapshots, restores and drills"
+            case "plan.txt": "what the controller would do next, and what blocks it"
+            case "metrics/controller.txt": "the controller's metrics; quorate_member_… come from the members"
+            case _ where name.hasSuffix(".previous.log"): "the previous run"
             default: ""
             }
         return about.isEmpty ? name : name + String(repeating: " ", count: width - name.count) + about

@@ -8,10 +8,10 @@ extension DrillStep {
         guard after != before else {
             throw DrillError(
                 .refused,
-                "\(self.scenario.rawValue) needs a cluster of \(difference > 0 ? "fewer than 9 members" : "2 members or more")"
+                "\(self.scenario.rawValue) needs a cluster of \(difference > 0 ? "fewer than 9 members" : "at least 2 members")"
                     + "; \(self.cluster.metadata.name) has \(before)")
         }
-        let summary = "The spec goes from \(before) to \(after) members."
+        let summary = "The cluster is scaled from \(before) to \(after) members."
         let done: (start: Duration, recovery: Duration?)
         do {
             done = try await self.scale(to: after, summary)
@@ -21,7 +21,7 @@ extension DrillStep {
             throw error
         }
         // On a copy the next step goes on from here.
-        if !self.isCopy { _ = try await self.scale(to: before, "The spec goes back to \(before) members.") }
+        if !self.isCopy { _ = try await self.scale(to: before, "The cluster is scaled back to its original size, \(before).") }
         return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
@@ -35,7 +35,7 @@ extension DrillStep {
 
     func loseLeader() async throws -> Course {
         guard let leader = self.leaderFirst.first else { throw self.noMembers }
-        let summary = "\(leader.name), which leads, is killed."
+        let summary = "The leader, \(leader.name), is killed."
         let done = try await self.kill([leader], summary)
         return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
@@ -44,14 +44,14 @@ extension DrillStep {
     func loseMembers() async throws -> Course {
         var course = Course(summary: "Each member in turn is killed.", start: self.clients.elapsed, recovery: .zero)
         if self.isCopy {
-            course.summary = "All members are killed at once, as when power fails; then each in turn."
-            let text = "All members are killed at once, as when power fails."
+            course.summary = "All members are killed at once, as in a power failure, and then each in turn."
+            let text = "All members are killed at once, as in a power failure."
             let done = try await self.kill(self.cluster.status.members, text)
             (course.start, course.recovery) = done
         }
         for name in self.leaderFirst.map(\.name) where course.recovery != nil {
             guard let member = self.cluster.status.members.first(where: { $0.name == name }) else { continue }
-            let done = try await self.kill([member], "\(name) is killed\(member.role == "Leader" ? "; it leads" : "").")
+            let done = try await self.kill([member], "\(name) is killed\(member.role == "Leader" ? "; it is the leader" : "").")
             course.recovery = done.recovery.map { max($0, course.recovery ?? .zero) }
         }
         return course
@@ -60,9 +60,9 @@ extension DrillStep {
     func loseDisk() async throws -> Course {
         guard let leader = self.leaderFirst.first else { throw self.noMembers }
         guard self.cluster.spec.replicas > 2 else {
-            throw DrillError(.refused, "disk-loss needs 3 members or more; with fewer it is a quorum-loss")
+            throw DrillError(.refused, "disk-loss needs at least 3 members; with fewer, use quorum-loss")
         }
-        let summary = "\(leader.name), which leads, is killed and its disk is lost."
+        let summary = "The leader, \(leader.name), is killed and its disk is lost."
         let done = try await self.disturb(.fault, summary) {
             try await self.stage.signal(.kill, to: leader)
             try await self.stage.loseDisk(of: leader)

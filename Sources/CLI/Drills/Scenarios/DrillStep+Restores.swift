@@ -31,7 +31,7 @@ extension DrillStep {
             try await self.clock.sleep(for: .milliseconds(50))
         }
         guard self.cluster.spec.recovery.quorumLossMode != .automatic else { return }
-        self.journal.mark(.change, "An operator approves: quorate restore \(self.cluster.metadata.name) --approve")
+        self.journal.mark(.change, "The restore is approved: quorate restore \(self.cluster.metadata.name) --approve")
         try await self.stage.restore(to: .latest)
         self.clients.beginEpoch(keepingWritesUntil: nil)
     }
@@ -48,11 +48,11 @@ extension DrillStep {
         }
         _ = try await connection.txn(TxnRequest(success: puts))
         let all = DeleteRangeRequest(key: Array(prefix.utf8), rangeEnd: end(ofPrefix: prefix))
-        let summary = "\(Self.precious) keys are deleted by mistake; \(name) goes back to before that."
-        let done = try await self.disturb(.fault, "Somebody deletes every key below \(prefix)") {
+        let summary = "\(Self.precious) keys are deleted by mistake, and \(name) is restored to before that."
+        let done = try await self.disturb(.fault, "Deleting every key under \(prefix)") {
             let moment = self.clients.elapsed
             _ = try await connection.deleteRange(all)
-            self.journal.mark(.change, "An operator goes back: quorate restore \(name) --before-delete \(prefix)1 --approve")
+            self.journal.mark(.change, "Restoring: quorate restore \(name) --before-delete \(prefix)1 --approve")
             try await self.stage.restore(to: .beforeDelete("\(prefix)1"))
             self.clients.beginEpoch(keepingWritesUntil: moment)
         } until: {
@@ -60,7 +60,7 @@ extension DrillStep {
         }
         let back = try await self.connect(timeout: .seconds(10))
             .range(RangeRequest(key: all.key, rangeEnd: all.rangeEnd, countOnly: true)).count
-        self.journal.mark(.note, "\(back) of the \(Self.precious) deleted keys are there again.")
+        self.journal.mark(.note, "\(back) of the \(Self.precious) deleted keys are back.")
         let isUndone = back == Int64(Self.precious)
         return Course(summary: summary, start: done.start, recovery: isUndone ? done.recovery : nil)
     }

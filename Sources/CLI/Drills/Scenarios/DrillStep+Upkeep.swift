@@ -32,7 +32,7 @@ extension DrillStep {
         let largest = self.cluster.status.members.map(\.dbSize).max() ?? 0
         let quota = (largest * 2 / (1 << 20) + 16) * (1 << 20)
         if self.cluster.spec.storage.quota > quota {
-            let text = "The quota is lowered to \(quota >> 20) MiB, so that it is soon reached."
+            let text = "The quota is lowered to \(quota >> 20) MiB, so that it is reached quickly."
             let done = try await self.disturb(.note, text) {
                 try await self.stage.change { $0.storage.quota = quota }
                 // The members are restarted with it, one at a time.
@@ -44,7 +44,7 @@ extension DrillStep {
         }
         self.journal.mark(.note, "Writes fill the database up to its quota.")
         guard try await !self.fill(bytes: quota * 4) else {
-            throw DrillError(.failed, "the database took \(quota * 4) bytes with a quota of \(quota)")
+            throw DrillError(.failed, "the database accepted \(quota * 4) bytes with a quota of \(quota)")
         }
         let summary = "The database has reached its quota of \(quota >> 20) MiB: writes are refused (NOSPACE)."
         let connection = self.connect()
@@ -58,7 +58,7 @@ extension DrillStep {
 
     func slowDisk() async throws -> Course {
         guard let leader = self.leaderFirst.first else { throw DrillError(.failed, "the cluster has no leader") }
-        let summary = "\(leader.name), which leads, stands still for 200 ms, again and again for 10 s."
+        let summary = "The leader, \(leader.name), is paused for 200 ms, repeatedly for 10 s."
         let done = try await self.disturb(.fault, summary) {
             let start = self.clients.elapsed
             while self.clients.elapsed - start < .seconds(10) {
@@ -76,7 +76,7 @@ extension DrillStep {
 
     func changeEngine() async throws -> Course {
         let engine: EngineType = self.cluster.spec.engine.kind == .native ? .etcd : .native
-        let summary = "The spec goes from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue) members."
+        let summary = "The cluster is scaled from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue) members."
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 spec.engine.type = engine
@@ -95,7 +95,7 @@ extension DrillStep {
         let revision = try await connection.range(RangeRequest(key: Array(self.prefix.utf8), limit: 1)).header.revision
         _ = try await connection.compact(CompactionRequest(revision: revision, physical: true))
         let started = self.clock.now()
-        let summary = "The spec asks for defragmentation of every member that can free 4 MiB."
+        let summary = "The spec enables defragmentation of every member that can free 4 MiB."
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 var rule = DefragmentationSpec()

@@ -68,7 +68,7 @@ struct DrillStep: Sendable {
             let cluster = self.cluster
             if cluster.isSettled, await isDone(cluster) {
                 let recovery = self.clients.elapsed - start
-                self.journal.mark(.recovered, "The cluster has recovered: \(cluster.spec.replicas) members are ready.")
+                self.journal.mark(.recovered, "The cluster has recovered: all members are ready.")
                 return (start, recovery)
             }
             try await self.clock.sleep(for: .milliseconds(50))

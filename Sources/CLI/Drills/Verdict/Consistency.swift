@@ -26,7 +26,7 @@ extension DrillReport {
             let alike = found.filter { $0.kind == kind }
             guard let first = alike.first, let response = responses[first.later] else { continue }
             self.violations.append(
-                "An answer at \(seconds(response.returned)) had \(first.description)\(timesMore(alike.count)).")
+                "A response at \(seconds(response.returned)) had \(first.description)\(timesMore(alike.count)).")
         }
     }
 
@@ -41,7 +41,7 @@ extension DrillReport {
             case .linearizable: break
             case .undecided:
                 let name = history.prefix.name(place.key)
-                self.notes.append("The reads of \(name) cannot be judged: too many of its writes have an unknown outcome.")
+                self.notes.append("The reads of \(name) cannot be checked: too many of its writes have an unknown outcome.")
             case .notLinearizable(let example):
                 guard !(gone[place]?.contains { $0.acknowledged < example.deadline } ?? false) else { continue }
                 found.append((example.deadline, KeyChecks.text(example, history.prefix)))
@@ -62,7 +62,7 @@ extension DrillReport {
         for (index, watch) in history.watches.enumerated() {
             if watch.isAnew {
                 let time = seconds(watch.listed)
-                let note = "A watch listed the keys again at \(time): the history that it wanted was compacted."
+                let note = "A watch listed the keys again at \(time), because the history that it needed was compacted."
                 if !self.notes.contains(note) { self.notes.append(note) }
             }
             let isLast = !history.watches[(index + 1)...].contains { $0.watcher == watch.watcher }

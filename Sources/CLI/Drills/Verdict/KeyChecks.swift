@@ -61,6 +61,6 @@ struct KeyChecks {
         let what = culprit?.isWrite == true ? "write" : "read"
         let time = Duration.nanoseconds(example.deadline).inWords
         let found = text(culprit?.output?.found)
-        return "A \(what) of \(prefix.name(example.partition)) at \(time) found \(found) where \(text(example.state)) was."
+        return "A \(what) of \(prefix.name(example.partition)) at \(time) found \(found) instead of \(text(example.state))."
     }
 }

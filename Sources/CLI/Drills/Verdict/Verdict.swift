@@ -22,7 +22,7 @@ extension DrillReport {
         }
         self.check(history, remaining, missing)
         if remaining == nil {
-            self.violations.insert("The cluster did not answer at the end: nobody knows which writes are lost.", at: 0)
+            self.violations.insert("The cluster did not respond at the end, so it is unknown which writes were lost.", at: 0)
         }
         if self.violations.count > Self.toldViolations {
             let rest = self.violations.count - Self.toldViolations
@@ -55,7 +55,7 @@ extension DrillStepReport {
                 isPassed: self.recovery.map { $0 <= objectives.recovery } ?? false),
             ObjectiveResult(
                 name: "lostWrites", limit: "\(objectives.lostWrites)",
-                measured: isLossKnown ? "\(self.lostWrites)" : "not known",
+                measured: isLossKnown ? "\(self.lostWrites)" : "unknown",
                 isPassed: isLossKnown && self.lostWrites <= objectives.lostWrites),
         ]
     }

@@ -114,7 +114,8 @@ public enum Admission {
     /// What is said to whoever wants something of an object that is being deleted.
     static func goes(_ existing: some AdmittedResource) -> String {
         let since = existing.metadata.deletionTimestamp.map { " since \($0)" } ?? ""
-        return "it is being deleted\(since), and its spec no longer applies: apply it again once it is gone, to make a new one"
+        return "it is being deleted\(since), and its spec no longer applies: apply it again after the deletion to "
+            + "create a new one"
     }
 
     /// Replaces the status alone.
@@ -143,10 +144,10 @@ public enum Admission {
 
     private static func checkPreconditions(_ desired: ObjectMeta, against existing: ObjectMeta) throws(AdmissionError) {
         if !desired.uid.isEmpty, desired.uid != existing.uid {
-            throw .conflict("the uid is \(existing.uid), not \(desired.uid): it is another object of the same name")
+            throw .conflict("the uid is \(existing.uid), not \(desired.uid): it is a different object with the same name")
         }
         if !desired.resourceVersion.isEmpty, desired.resourceVersion != existing.resourceVersion {
-            throw .conflict("the object was changed since it was read: read it again and apply your change to that")
+            throw .conflict("the object has changed since it was read: read it again, and apply your change to that version")
         }
     }
 
@@ -210,8 +211,8 @@ extension EtcdCluster: AdmittedResource {
             return [
                 .init(
                     "spec.options.extraArgs",
-                    "--\(flag.name) is allowed only in the files that `quorate run` was given, since it may name a file or an "
-                        + "address: put the spec among them, or leave the flag out")
+                    "--\(flag.name) is allowed only in the files that `quorate run` watches, because it may name a "
+                        + "file or an address: move the spec there, or remove the flag")
             ]
         }
         let directory = new.spec.engine.binaryDirectory
@@ -219,8 +220,8 @@ extension EtcdCluster: AdmittedResource {
         return [
             .init(
                 "spec.engine.binaryDirectory",
-                "is allowed only in the files that `quorate run` was given, since the controller runs a program from there: "
-                    + "put the spec among them, or leave the field out")
+                "is allowed only in the files that `quorate run` watches, because the controller runs a binary "
+                    + "from there: move the spec there, or remove the field")
         ]
     }
 
@@ -251,8 +252,8 @@ extension EtcdCluster: AdmittedResource {
             return [
                 .init(
                     "spec.runtime.\(field)",
-                    "cannot be changed once the cluster has members, since their data cannot move: make another cluster there, "
-                        + "from a snapshot of this one")
+                    "cannot be changed once the cluster has members, because their data cannot be moved: create a "
+                        + "new cluster from a snapshot of this one")
             ]
         }
         guard let size = before.kubernetes?.storage.size, let wanted = after.kubernetes?.storage.size, isBegun, wanted < size
@@ -260,7 +261,7 @@ extension EtcdCluster: AdmittedResource {
         return [
             .init(
                 "spec.runtime.kubernetes.storage.size",
-                "cannot become smaller: claims only grow, and this cluster's have \(StorageSpec.text(size))")
+                "cannot be reduced: PVCs can only grow, and this cluster's have \(StorageSpec.text(size))")
         ]
     }
 }
@@ -280,7 +281,7 @@ extension EtcdRestore: AdmittedResource {
         var errors: [SpecError] = []
         if old.spec.clusterRef != new.spec.clusterRef { errors.append(.init("spec.clusterRef", "cannot be changed")) }
         if old.status.phase != .pending, old.status.phase != .awaitingApproval, old.spec.source != new.spec.source {
-            errors.append(.init("spec.from", "cannot be changed once the restore has begun"))
+            errors.append(.init("spec.from", "cannot be changed once the restore has started"))
         }
         return errors
     }
@@ -291,7 +292,7 @@ extension EtcdHost: AdmittedResource {
     public static var finalizers: [String] { [membersFinalizer] }
 
     public static func refusals(changing old: EtcdHost, to new: EtcdHost) -> [SpecError] {
-        old.spec.address == new.spec.address ? [] : [.init("spec.address", "is written when the machine joins")]
+        old.spec.address == new.spec.address ? [] : [.init("spec.address", "is set when the host joins")]
     }
 }
 

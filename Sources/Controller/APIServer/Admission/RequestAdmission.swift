@@ -19,7 +19,7 @@ extension ObjectReader {
             try Self.checkEnd(restore, now)
             if restore.isOver {
                 throw StatusError.refused(
-                    "\(restore.metadata.name) is over: \(restore.status.message) It cannot be approved any more.")
+                    "\(restore.metadata.name) has finished: \(restore.status.message) It can no longer be approved.")
             }
             try await self.checkCluster(restore.spec.clusterRef, of: restore, for: "a restore", again: "quorate restore")
             if before != nil { restore.status.expires = now + OneTimeRequests.timeout }
@@ -33,7 +33,7 @@ extension ObjectReader {
 
     private static func checkEnd(_ order: some OneTimeRequest, _ now: Timestamp) throws {
         guard let end = order.end, end <= now else { return }
-        throw StatusError.refused("\(order.metadata.name) expired at \(end), and is not carried out any more: ask anew.")
+        throw StatusError.refused("\(order.metadata.name) expired at \(end), and will not run: create a new request.")
     }
 
     private func cluster(_ name: String, of object: some Resource) async throws -> EtcdCluster {
@@ -53,8 +53,8 @@ extension ObjectReader {
         }
         guard cluster.spec.paused else { return }
         throw StatusError.refused(
-            "\(name) is paused, so nothing is done to it. If \(what) waited, it would run when nobody expects it. "
-                + "First quorate resume \(name), then \(again) \(name).")
+            "\(name) is paused, so nothing is done to it. If \(what) were queued, it would run unexpectedly later. "
+                + "First run quorate resume \(name), then \(again) \(name).")
     }
 }
 

@@ -102,7 +102,7 @@ struct ResourceRules<Object: ServedResource>: Sendable {
     /// Makes the object what is applied, or creates it.
     func apply(_ application: Application, to path: ObjectPath) async throws -> ObjectChange<Object> {
         guard application.document["metadata"]?["managedFields"]?.isNull ?? true else {
-            throw StatusError.badRequest("metadata.managedFields is the server's: leave it out of what is applied")
+            throw StatusError.badRequest("metadata.managedFields is set by the server: remove it from the applied object")
         }
         let now = self.clock.now()
         guard let existing = try await self.find(path) else { return try await self.create(application, path, now) }
@@ -128,7 +128,7 @@ struct ResourceRules<Object: ServedResource>: Sendable {
         _ application: Application, _ path: ObjectPath, _ now: Timestamp
     ) async throws -> ObjectChange<Object> {
         if let uid = application.document.text(at: ["metadata", "uid"]), !uid.isEmpty {
-            throw AdmissionError.conflict("the object with the uid \(uid) is gone: without a uid a new one is made")
+            throw AdmissionError.conflict("the object with the uid \(uid) no longer exists: omit the uid to create a new one")
         }
         var object = try await self.create(self.read(application.document, path)).object
         var record = ManagedFields([])
@@ -185,11 +185,12 @@ struct ResourceRules<Object: ServedResource>: Sendable {
         let object = try Object(document: document, file: "")
         if !path.name.isEmpty, object.metadata.name != path.name {
             throw StatusError.badRequest(
-                "the name of the object (\(object.metadata.name)) is not the name in the URL (\(path.name))")
+                "the name of the object (\(object.metadata.name)) does not match the name in the URL (\(path.name))")
         }
         guard object.metadata.namespace == path.namespace else {
             throw StatusError.badRequest(
-                "the namespace of the object (\(object.metadata.namespace)) is not that in the URL (\(path.namespace))")
+                "the namespace of the object (\(object.metadata.namespace)) does not match the namespace in the "
+                    + "URL (\(path.namespace))")
         }
         return object
     }

@@ -140,7 +140,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
     private static var errorsShown: Int { 5 }
 
     private static func rejected(
-        _ errors: [String], _ end: String = "Nothing is changed until the file is right."
+        _ errors: [String], _ end: String = "Nothing is changed until the file is fixed."
     ) -> SpecFileNote.Problem {
         let shown = errors.prefix(self.errorsShown).joined(separator: "; ")
         let more = errors.count > self.errorsShown ? "; and \(errors.count - self.errorsShown) more" : ""
@@ -157,7 +157,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
         }
         let note = SpecFileNote(file: document.file, line: document.line, lines: document.lines)
         let texts = errors.map { "\(note.file):\(note.line(of: $0.path)): \($0.path): \($0.message)" }
-        return Object.isOrder ? self.rejected(texts, "Nothing is done; a new order needs a new name.") : self.rejected(texts)
+        return Object.isOrder ? self.rejected(texts, "Nothing is done; a new request needs a new name.") : self.rejected(texts)
     }
 
     private mutating func annotate(_ document: ManifestDocument) {

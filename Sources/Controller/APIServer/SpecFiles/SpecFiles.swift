@@ -91,7 +91,7 @@ public actor SpecFiles {
             if hasChanged { try await self.forget(objects) }
         } catch {
             self.nextReview = nil
-            if !Task.isCancelled { self.log.warning("spec files wait for the controller's store: \(error)") }
+            if !Task.isCancelled { self.log.warning("spec files are waiting for the controller's state store: \(error)") }
         }
     }
 
@@ -173,7 +173,7 @@ public actor SpecFiles {
             self.folder.unread().contains(note.file)
         else { return cluster }
         note.problem = .init(
-            reason: "NotRead", message: "\(note.file) has changed, and is not read yet: ask again in some seconds.")
+            reason: "NotRead", message: "\(note.file) has changed, and has not been read yet: try again in a few seconds.")
         var cluster = cluster
         cluster.metadata.annotations[SpecFileNote.annotation] = note.text
         return cluster
@@ -184,7 +184,7 @@ public actor SpecFiles {
         guard self.isFollowing else { return nil }
         if let problem = self.problems[identity] { return problem }
         let unplaced = self.folder.unplaced.sorted { $0.key < $1.key }.first?.value.first
-        return unplaced.map { "it may be in a file that cannot be read whole: \($0)" }
+        return unplaced.map { "it may be defined in a file that cannot be parsed: \($0)" }
     }
 
     // MARK: Telling
@@ -203,8 +203,8 @@ public actor SpecFiles {
         case .leftOut:
             self.log.warning(
                 """
-                \(subject) is not made again: it was deleted or finished after \(file) was read. Change the file to make it, \
-                or run: quorate apply -f \(documents.first?.file ?? "FILE")
+                \(subject) is not re-created: it was deleted or finished after \(file) was read. To create it, change the \
+                file, or run: quorate apply -f \(documents.first?.file ?? "FILE")
                 """)
         case .nothing, .postponed: break
         }

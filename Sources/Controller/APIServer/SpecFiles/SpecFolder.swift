@@ -62,7 +62,7 @@ struct SpecFolder {
         for path in gone.intersection(self.missing).sorted() {
             self.looks[path] = nil
             self.hasChanged = true
-            self.log.warning("\(path) was deleted; its resources stay. quorate delete removes them")
+            self.log.warning("\(path) was deleted; its resources are kept until you run quorate delete")
         }
         for path in paths { self.read(path, now: now) }
         self.missing = gone.subtracting(self.missing)

@@ -176,5 +176,5 @@ extension SpecRecord {
 
 struct SpecRecordError: Error, CustomStringConvertible {
     var field: String
-    var description: String { "not a record of what spec files said: \(self.field) is missing or wrong" }
+    var description: String { "invalid spec file record: \(self.field) is missing or wrong" }
 }

@@ -273,15 +273,15 @@ extension EtcdError {
 
     /// The server's message, explained where it needs it.
     var explanation: String {
-        if self.needsUser { return "\(self.description): etcd's users are on, and the controller may not do this" }
+        if self.needsUser { return "\(self.description): authentication is enabled, and the controller lacks permission" }
         return Self.tooEarly[self.message].map { "\(self.description): \($0)" } ?? self.description
     }
 
     /// What etcd answers to a change that comes too soon after the last one, and what it waits for.
     private static let tooEarly = [
-        "etcdserver: unhealthy cluster": "etcd takes a change only after its members were connected for 5 s without a break",
+        "etcdserver: unhealthy cluster": "etcd accepts a membership change only after its members have been connected for 5 s",
         "etcdserver: can only promote a learner member which is in sync with leader": "the learner is still catching up",
-        "etcdserver: invalid downgrade target version": "the cluster's version follows that of its members within seconds",
+        "etcdserver: invalid downgrade target version": "the cluster version follows the members' version within seconds",
     ]
 }
 

@@ -111,7 +111,7 @@ extension LiveExecutor {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
         }
         // The plan names the members' data by the paths that it had before it was moved aside.
-        let sources = survivors.map { "\($0): where a surviving member's data is now" } + options.sources + notes
+        let sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
         return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: sources)
     }
 

@@ -57,7 +57,7 @@ extension LiveExecutor {
             proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
         } catch {
             proof.result = .unknown
-            proof.message = "the snapshot is sound, but its WAL archive could not be verified: \(error)"
+            proof.message = "the snapshot is intact, but its WAL archive could not be verified: \(error)"
         }
     }
 
@@ -69,7 +69,7 @@ extension LiveExecutor {
         let need = 2 * manifest.sizeBytes + 256 << 20
         if let free = freeBytes(at: directory), free < need {
             throw RecoveryError(
-                .disk, directory, "a proof needs \(need >> 20) MiB here, and there are \(free >> 20) MiB free")
+                .disk, directory, "verification needs \(need >> 20) MiB here, and \(free >> 20) MiB are free")
         }
         let scratch: UndeleteScratch
         do throws(DiskError) {
@@ -96,7 +96,7 @@ extension DamagedSegment {
     fileprivate init(_ segment: SegmentSummary) {
         self.init(
             path: segment.path, lastEntry: Int64(clamping: segment.last),
-            message: segment.damage?.reason ?? "its time marks are damaged or missing")
+            message: segment.damage?.reason ?? "its timestamps are damaged or missing")
         self.lostThrough = segment.damage.map { Int64(clamping: $0.lostThrough ?? segment.last + 1) }
         self.lastTime = segment.times?.upperBound
     }

@@ -28,7 +28,8 @@ struct RestoreBuilder {
         sources.request.allowsDamagedLog = question.allowsDamagedLog
         sources.request.sourceReleases = question.releases
         let (database, report) = try self.materialize(sources.request)
-        let meaning = report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last that is known to be in time"
+        let meaning =
+            report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last one known to be before that time"
         var resolved = ResolvedTarget(
             revision: report.revision, snapshot: try report.snapshot ?? sources.named.map { try self.manifest(of: $0, report) },
             meaning: "revision \(report.revision)\(report.index > 0 ? ", entry \(report.index)" : "")\(meaning)")
@@ -57,7 +58,7 @@ struct RestoreBuilder {
             var request = request
             request.sources[place] += "/member/wal"
             var result = try self.materialize(request)
-            result.report.notes.append("\(error); only the log of that member is used")
+            result.report.notes.append("\(error); only that member's WAL is used")
             return result
         }
     }
@@ -83,7 +84,7 @@ struct RestoreBuilder {
     }
 
     private static func remedy(_ request: RestoreRequest, _ store: String) -> String {
-        request.target == .latest ? "; for all that the backups have, restore from the whole store, \(store)" : ""
+        request.target == .latest ? "; to restore everything that was backed up, use the whole store, \(store)" : ""
     }
 
     private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
@@ -109,8 +110,8 @@ struct RestoreBuilder {
         if isDirectory, data.hasPrefix("\(cluster)/"), !data.hasPrefix("\(cluster)/removed/") {
             throw RecoveryError(
                 .refused, path,
-                "it is the cluster's own data, which a restore moves aside first; once quorum is lost, a restore that "
-                    + "names no source brings back what the members have")
+                "it is the cluster's own data, which a restore moves aside first; after quorum is lost, a restore "
+                    + "without a source recovers the members' data")
         }
         request.sources = [data]
         // Only the archive has the time marks of a member's log.
@@ -155,7 +156,7 @@ struct RestoreBuilder {
             LogIdentity.clusterID(ofData: $0, self.disk) ?? ""
         }
         guard let limit = clusters.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }) else {
-            throw RecoveryError(.notFound, "", "no member's data is in \(directories.joined(separator: ", ")) any more")
+            throw RecoveryError(.notFound, "", "there is no longer any member data in \(directories.joined(separator: ", "))")
         }
         return limit.value
     }

@@ -31,7 +31,7 @@ public struct SnapshotStores: Sendable {
     private func openBucket(_ place: BackupLocation) -> any SnapshotStore {
         do throws(BackupError) {
             guard let files = try self.buckets?.files(of: place) else {
-                throw BackupError(.refused, "\(place.path): there are no buckets here")
+                throw BackupError(.refused, "\(place.path): buckets are not supported here")
             }
             return FileSnapshotStore(
                 files: files, path: place.path, disk: self.disk, known: self.known, inspect: SnapshotInspector.inspect)

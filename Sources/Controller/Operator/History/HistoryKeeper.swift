@@ -56,10 +56,10 @@ struct HistoryKeeper: Sendable {
             } catch {
                 // It has changed, or is gone: the next look decides anew.
                 if error.code == .conflict || error.code == .notFound { continue }
-                return self.log.warning("finished objects are not removed for now: \(error)")
+                return self.log.warning("finished objects cannot be removed at the moment: \(error)")
             }
         }
-        if removed > 0 { self.log.info("removed \(removed) finished orders and drills") }
+        if removed > 0 { self.log.info("removed \(removed) finished requests and drills") }
     }
 
     private func end(_ object: some HistoryObject) async throws(ObjectStoreError) {

@@ -99,7 +99,7 @@ final class DataWatch: Sendable {
     }
 
     /// The controller may compact the cluster at this very moment: then they are asked again.
-    private static let unevenness = "the cluster was compacted meanwhile"
+    private static let unevenness = "the cluster was compacted during the comparison"
 
     struct Obstacle: Error, Hashable {
         /// Part of a sentence.
@@ -116,7 +116,7 @@ final class DataWatch: Sendable {
             }
             guard let probe, let status = probe.status,
                 let process = observed.processes.first(where: { $0.place.name == probe.name })
-            else { return .failure(Obstacle(message: "\(name) does not answer, or is not in this controller's care")) }
+            else { return .failure(Obstacle(message: "\(name) does not respond, or is not managed by this controller")) }
             voters.append(
                 Voter(
                     name: probe.name, id: member.id, endpoint: process.place.clientURL, revision: status.header.revision))
@@ -127,7 +127,7 @@ final class DataWatch: Sendable {
         guard versions.count == 1 else {
             return .failure(Obstacle(message: "they run different versions (\(versions.sorted().joined(separator: ", ")))"))
         }
-        guard engines.count <= 1 else { return .failure(Obstacle(message: "some are etcd's and some are quorate's own")) }
+        guard engines.count <= 1 else { return .failure(Obstacle(message: "some run etcd and some the native engine")) }
         return .success((voters, voters.map(\.revision).min() ?? 0))
     }
 
@@ -153,7 +153,7 @@ final class DataWatch: Sendable {
         var wrong: [UInt64] = []
         if case .differ(let ids) = verdict { wrong = ids }
         if let right = voters.first(where: { !wrong.contains($0.id) }), await questions.hasKeys(right, revision) != true {
-            comparison.failure = "\(right.name) showed no key at revision \(revision)"
+            comparison.failure = "\(right.name) returned no key at revision \(revision)"
         }
         return comparison
     }
@@ -166,7 +166,7 @@ final class DataWatch: Sendable {
         for voter in voters {
             // Whoever has its port by now may be another one.
             guard let response = await questions.hash(voter, revision), response.header.memberID == voter.id else {
-                return (answers, "\(voter.name) gave no hash of revision \(revision)")
+                return (answers, "\(voter.name) returned no hash for revision \(revision)")
             }
             answers[voter.id] = response
         }

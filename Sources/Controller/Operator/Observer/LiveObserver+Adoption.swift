@@ -71,7 +71,7 @@ extension LiveObserver {
         Self.dropStrangers(&responses, of: clusterID, &seen)
         guard let list = await self.list(observed, responses, clusterID) else {
             let reason = responses.lazy.compactMap { response in response.failure.map { "\(response.endpoint): \($0)" } }.first
-            seen.failure = seen.failure ?? reason ?? "no member gave its list"
+            seen.failure = seen.failure ?? reason ?? "no member returned the member list"
             return seen
         }
         let others = observed.others(in: list, than: cluster)
@@ -114,12 +114,12 @@ extension LiveObserver {
         let answered = responses.filter { $0.status != nil }
         guard let first = answered.first, let id = first.status?.header.clusterID else {
             seen.failure =
-                responses.first.map { "\($0.endpoint): \($0.failure ?? "does not answer")" } ?? "no endpoint is named"
+                responses.first.map { "\($0.endpoint): \($0.failure ?? "does not respond")" } ?? "no endpoint is given"
             return nil
         }
         guard let other = answered.first(where: { $0.status?.header.clusterID != id }) else { return id }
         seen.failure =
-            "\(first.endpoint) and \(other.endpoint) belong to different clusters: name the endpoints of one"
+            "\(first.endpoint) and \(other.endpoint) belong to different clusters: give the endpoints of only one"
         return nil
     }
 
@@ -130,7 +130,7 @@ extension LiveObserver {
         for response in responses where isNamed {
             guard let id = response.status?.header.clusterID, id != clusterID else { continue }
             seen.failure =
-                "\(response.endpoint) answers for the cluster \(String(id, radix: 16)), not for \(String(clusterID, radix: 16))"
+                "\(response.endpoint) belongs to the cluster \(String(id, radix: 16)), not to \(String(clusterID, radix: 16))"
         }
         responses.removeAll { $0.status != nil && $0.status?.header.clusterID != clusterID }
     }
@@ -178,12 +178,12 @@ extension LiveObserver {
         } else {
             seen.membership = observed.membership
         }
-        if seen.membership == nil, seen.failure == nil { seen.failure = "no leader gave its member list" }
+        if seen.membership == nil, seen.failure == nil { seen.failure = "no leader returned its member list" }
         seen.members = observed.others(in: seen.membership ?? list, than: cluster).map { entry in
             let response =
                 responses.first { $0.status?.header.memberID == entry.id }
                 ?? responses.first { $0.status == nil && entry.clientURLs.contains($0.endpoint) }
-            let silence = entry.name.isEmpty ? "it has not started yet" : "it answers at no known client URL"
+            let silence = entry.name.isEmpty ? "it has not started yet" : "it responds at no known client URL"
             var member = AdoptedMember(
                 entry: entry, endpoint: response?.endpoint ?? entry.clientURLs.first ?? "", status: response?.status,
                 failure: response.map(\.failure) ?? silence)
@@ -203,8 +203,8 @@ extension LiveObserver {
     }
 
     private static func wantsUser(_ refusal: String) -> String {
-        "\(refusal): etcd's users are on; spec.bootstrap.adopt.passwordFile names the file with the password of root, "
-            + "and on Kubernetes passwordSecret its Secret"
+        "\(refusal): authentication is enabled; set spec.bootstrap.adopt.passwordFile to a file with the root "
+            + "password, or on Kubernetes passwordSecret to a Secret"
     }
 }
 

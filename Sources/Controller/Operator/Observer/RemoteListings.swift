@@ -149,7 +149,7 @@ package final class RemoteListings: Sendable {
             guard var seen = state.seen[key] else { return Listing() }
             defer { state.seen[key] = seen }
             seen.isNews = false
-            let silence = BackupError(.unavailable, "\(key.path): the store has not answered yet")
+            let silence = BackupError(.unavailable, "\(key.path): the store has not responded yet")
             let isUsable = seen.snapshots != nil && seen.listedChanges == seen.changes
             let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.timeout)
             guard let error = isLate ? seen.error ?? silence : seen.error else {

@@ -22,7 +22,9 @@ extension ClusterPlans {
         if found.segments.isEmpty, let error = found.failures.first { throw error }
         input.observed.archives.segments = found.segments
         var report = BackupAccount.report(input)
-        report.notes += found.failures.map { "an archive cannot be read, so only other copies of the WAL count: \($0.message)" }
+        report.notes += found.failures.map {
+            "a WAL archive cannot be read, so only other copies of the WAL are counted: \($0.message)"
+        }
         return report
     }
 }

@@ -14,7 +14,7 @@ public struct NoUndeleter: KeyUndeleter {
 
     public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
-            stream.yield([.failure("no keys can be brought back here")])
+            stream.yield([.failure("keys cannot be restored here")])
             stream.finish()
         }
     }

@@ -56,7 +56,7 @@ private struct UndeleteWork: Sendable {
         } catch let error as RecoveryError {
             self.tell([.failure(error.description, isRefusal: error.code == .refused)])
         } catch let error as EtcdError {
-            self.tell([.failure("the cluster does not take part: \(error.explanation)")])
+            self.tell([.failure("the cluster refused the request: \(error.explanation)")])
         } catch let error as ActionError {
             self.tell([.failure(error.message, isRefusal: error.reason == "Refused")])
         } catch {
@@ -66,7 +66,8 @@ private struct UndeleteWork: Sendable {
 
     private func work() async throws {
         if self.cluster.status.operation?.type == .restore {
-            throw Self.refusal("a restore of the whole cluster is under way; wait until `quorate get er` shows its end")
+            throw Self.refusal(
+                "a restore of the whole cluster is in progress; wait until `quorate get er` shows that it has finished")
         }
         let (disk, directory) = (self.disk, self.places.cluster.dataDirectory)
         let scratch = try await blocking { try UndeleteScratch(in: directory, disk) }
@@ -105,8 +106,8 @@ private struct UndeleteWork: Sendable {
             throw ActionError(
                 action: "Undelete", reason: "Unreachable",
                 message:
-                    "no member of \(self.cluster.metadata.name) answers\(failure). Keys come back into a cluster that runs; "
-                    + "`quorate restore \(self.cluster.metadata.name)` brings the whole cluster back.")
+                    "no member of \(self.cluster.metadata.name) responds\(failure). Keys can be restored only into "
+                    + "a running cluster; `quorate restore \(self.cluster.metadata.name)` restores the whole cluster.")
         }
         let connection = self.executor.connect([first])
         // The member answers this when it has all that was acknowledged before.
@@ -118,7 +119,7 @@ private struct UndeleteWork: Sendable {
         let pace = Pace(self.executor.clock)
         try await connection.snapshot { chunk in
             let done = try await file.append(chunk.blob)
-            if pace.isDue { self.tell([.progress("Looking at the cluster", done: done, total: status.dbSize)]) }
+            if pace.isDue { self.tell([.progress("Reading the cluster", done: done, total: status.dbSize)]) }
         }
         let disk = self.disk
         _ = try await blocking {
@@ -133,8 +134,8 @@ private struct UndeleteWork: Sendable {
         let directory = self.places.cluster.dataDirectory
         guard let free = freeBytes(at: directory), free < 3 * size + 64 << 20 else { return }
         throw Self.refusal(
-            "\(directory) has \(free >> 20) MiB left, and copies of the database, of \(size >> 20) MiB, are made there: make "
-                + "room for three")
+            "\(directory) has \(free >> 20) MiB free, but needs room for three copies of the database, which is "
+                + "\(size >> 20) MiB")
     }
 
     private func find(_ source: Source, _ scratch: UndeleteScratch) async throws -> Undeletion {
@@ -174,9 +175,9 @@ private struct UndeleteWork: Sendable {
             let gap = "entries \(last + 1) to \(index)"
             guard self.executor.clock.uptime() - start < Self.archiveTimeout else {
                 let why = archive.failure.map { ": \($0)" } ?? ""
-                return self.tell([.note("the archive still lacks \(gap)\(why); changes in those entries are not known")])
+                return self.tell([.note("the WAL archive still lacks \(gap)\(why); the changes in those entries are unknown")])
             }
-            if !isTold { self.tell([.note("waiting for the archive, which lacks \(gap)")]) }
+            if !isTold { self.tell([.note("waiting for the WAL archive, which lacks \(gap)")]) }
             isTold = true
             try await self.executor.clock.sleep(for: .milliseconds(300))
         }
@@ -197,7 +198,7 @@ private struct UndeleteWork: Sendable {
                 throw ActionError(
                     action: "Undelete", reason: "NoSnapshot",
                     message:
-                        "there is no snapshot yet; say when the keys were there: --before-delete, --to-revision or --to-time")
+                        "there is no snapshot yet; choose a point in time with --before-delete, --to-revision or --to-time")
             }
             let own = listing.snapshots.filter { self.order.target == .latest || $0.labels.clusterID == clusterID }
             backups = places.backupSource(own, current: clusterID)
@@ -238,9 +239,9 @@ private struct UndeleteWork: Sendable {
         let capacity = QuotaHeadroom(size: status.dbSize, inUse: status.dbSizeInUse, quota: quota)
         guard !capacity.holds(found.missing.map { $0.size + $0.key.count }) else { return }
         throw Self.refusal(
-            "nothing was written: with these keys the database, of \(status.dbSize >> 20) MiB, may reach its quota of "
-                + "\(quota >> 20) MiB, and would then take no writes at all. Raise spec.storage.quota, or bring back fewer "
-                + "keys by a longer --prefix")
+            "nothing was written: with these keys the database (\(status.dbSize >> 20) MiB) may reach its quota of "
+                + "\(quota >> 20) MiB, and would then refuse all writes. Raise spec.storage.quota, or restore fewer keys "
+                + "with a longer --prefix")
     }
 
     private func write(_ found: Undeletion, to endpoints: [String]) async throws {

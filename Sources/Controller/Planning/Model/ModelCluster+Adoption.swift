@@ -51,7 +51,7 @@ extension ModelCluster {
             seen.membership = ObservedMembership(clusterID: id, members: agreement.entries)
             seen.alarms = agreement.alarms
         } else {
-            seen.failure = "no leader gave its member list"
+            seen.failure = "no leader returned its member list"
         }
         let own = Set(self.nodes.filter { !$0.isForeign && $0.clusterID == id }.map(\.memberID))
         let placed = Set(self.nodes.filter { !$0.isForeign }.map { $0.place.peerURL.address })

@@ -79,7 +79,7 @@ extension ModelCluster {
         default: return
         }
         guard let node = self.nodes.first(where: { members.contains($0.place.name) && self.isCut($0) }) else { return }
-        throw ActionError(action: action.name, reason: "Unreachable", message: "\(node.place.host ?? "") does not answer")
+        throw ActionError(action: action.name, reason: "Unreachable", message: "\(node.place.host ?? "") does not respond")
     }
 
     /// With its users on, etcd refuses what it lets only some of them do.
@@ -165,7 +165,7 @@ extension ModelCluster {
     private mutating func takeOver(_ process: FoundProcess, as member: String) throws(ActionError) {
         guard self[node: member] == nil else { return }
         guard let index = self.nodes.firstIndex(where: { $0.isForeign && $0.pid != nil && $0.found == process }) else {
-            throw ActionError(action: "TakeOver", reason: "Refused", message: "\(process.name) does not run any more")
+            throw ActionError(action: "TakeOver", reason: "Refused", message: "\(process.name) is no longer running")
         }
         self.nodes[index].place.name = member
         self.nodes[index].isForeign = false
@@ -176,7 +176,7 @@ extension ModelCluster {
 
     private mutating func start(_ start: MemberStart) throws(ActionError) {
         guard var node = self[node: start.name] else {
-            throw ActionError(action: "Start", reason: "Other", message: "\(start.name) has no place")
+            throw ActionError(action: "Start", reason: "Other", message: "\(start.name) has not been provisioned")
         }
         guard node.pid == nil else { return }
         let release = Self.release(of: start.engine)
@@ -345,7 +345,7 @@ extension ModelCluster {
         guard let node = self[node: labels.member], node.pid != nil, !node.isHung,
             let agreement = self.agreements.first(where: { $0.id == node.clusterID })
         else {
-            throw ActionError(action: "TakeSnapshot", reason: "Unreachable", message: "\(labels.member) does not answer")
+            throw ActionError(action: "TakeSnapshot", reason: "Unreachable", message: "\(labels.member) does not respond")
         }
         var labels = labels
         labels.clusterID = String(agreement.id, radix: 16)

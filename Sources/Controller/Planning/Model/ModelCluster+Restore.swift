@@ -8,7 +8,8 @@ internal import Runtimes
 extension ModelCluster {
     mutating func restore(_ member: String, _ uri: String?, _ options: RestoreOptions) throws(ActionError) {
         guard var node = self[node: member], node.pid == nil, node.data == .empty else {
-            throw ActionError(action: "Restore", reason: "Refused", message: "\(member) has no place, runs, or has data")
+            throw ActionError(
+                action: "Restore", reason: "Refused", message: "\(member) is not provisioned, is running, or already has data")
         }
         let snapshot = self.snapshots.first { $0.uri == uri }
         if options.staged == nil || self.losesStagedData, let uri, snapshot?.sha256 != options.sha256 {
@@ -37,7 +38,8 @@ extension ModelCluster {
             let path = catalog.paths(to: question.target, preferring: question.clusterID).first
             guard let newest = survivor?.revision ?? path?.snapshot?.contents.reached else {
                 let source = question.from.map { "\($0): no such snapshot" }
-                return .refused(snapshots.isEmpty ? source ?? "there is no snapshot" : "no backup leads to \(question.target)")
+                return .refused(
+                    snapshots.isEmpty ? source ?? "there is no snapshot" : "no backup can restore \(question.target)")
             }
             resolved.revision = newest
             resolved.snapshot = path?.snapshot

@@ -156,14 +156,14 @@ extension DecisionBuilder {
     mutating func awaitRestoredData() -> RuleResult? {
         guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
         if self.cluster.metadata.deletionTimestamp != nil {
-            self.block("Delete", "the data of a restored member is being written", until: "it is done", isTransient: true)
+            self.block("Delete", "the restored member's data is being written", until: "it completes", isTransient: true)
         }
         return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
     }
 
     mutating func awaitDefragmentation() -> RuleResult? {
         self.memberHoldingUpQuorum.map {
-            self.wait("\($0) is being defragmented, and serves nothing meanwhile.", for: Self.jobInterval)
+            self.wait("\($0) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
         }
     }
 

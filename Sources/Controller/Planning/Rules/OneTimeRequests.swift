@@ -52,11 +52,11 @@ extension DecisionBuilder {
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
         guard snapshot.status.phase == .pending else { return nil }
-        let again = "quorate snapshot \(self.name) asks for another"
+        let again = "to request another, run quorate snapshot \(self.name)"
         if let end = snapshot.end, end <= self.now {
             let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
             let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
-            return (.expired, "It had not begun by \(end), when it expired\(why). No snapshot was taken; \(again).")
+            return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")
         }
         // A schedule's own is taken late rather than never, and a late one does no harm.
         guard self.spec.paused, !snapshot.isScheduled else { return nil }
@@ -67,25 +67,25 @@ extension DecisionBuilder {
 
     private func refusal(of restore: EtcdRestore) -> (OneTimeRequests.Refusal, String)? {
         if self.cluster.metadata.deletionTimestamp != nil {
-            return (.deleted, "\(self.name) was deleted before the restore was done.")
+            return (.deleted, "\(self.name) was deleted before the restore completed.")
         }
         guard !self.hasBegun(restore) else { return nil }
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }
-        let again = "\(restore.planCommand) shows what it would do now"
+        let again = "\(restore.planCommand) shows a new plan"
         if restore.spec.approved, let other = self.restoreUnderWay {
             if self.repeats(restore) { return nil }
             if let given = restore.metadata.creationTimestamp, let began = other.status.startedAt, given <= began {
                 let message =
-                    "\(other.metadata.name) began after this was asked for, and replaces the cluster that it was meant for. "
-                    + "Nothing was done for it; \(again)."
+                    "\(other.metadata.name) started after this request was made, and replaces the cluster that it "
+                    + "was for. Nothing was done; \(again)."
                 return (.outdated, message)
             }
         }
         // One whose data is being read was not forgotten.
         if let end = restore.end, end <= self.now, !self.memory.attended.contains(restore.metadata.name) {
-            let what = restore.spec.approved ? "It had not begun" : "Nobody had approved it"
+            let what = restore.spec.approved ? "It had not started" : "It had not been approved"
             return (.expired, "\(what) by \(end), when it expired. Nothing was done; \(again).")
         }
         // A plan that was shown does nothing by itself, and may still be approved after the pause.
@@ -127,7 +127,7 @@ extension DecisionBuilder {
     /// Says of each repetition whose result it waits for.
     mutating func followRepeated(_ restore: EtcdRestore) {
         guard let other = self.restoreUnderWay else { return }
-        let message = "The same order as \(other.metadata.name), which is under way: it is carried out once."
+        let message = "Duplicate of \(other.metadata.name), which is in progress. The restore runs only once."
         if restore.status.message != message { self.write(restore, .pending, message) }
     }
 
@@ -137,7 +137,7 @@ extension DecisionBuilder {
             other.status.report = restore.status.report
             other.status.startedAt = restore.status.startedAt
             other.status.completedAt = self.now
-            self.write(other, .succeeded, "The same order as \(restore.metadata.name), which was carried out once.")
+            self.write(other, .succeeded, "Duplicate of \(restore.metadata.name), which has completed.")
         }
     }
 }

@@ -6,11 +6,12 @@ extension Conditions {
         if let refusal = self.builder.userRefusal {
             return self.make(
                 "AuthenticationRequired", .true, "ControllerRefused",
-                "etcd has users, and refuses the controller: \(refusal). Members that end are started again; members are not "
-                    + "changed and no snapshots are taken until \(self.builder.userRemedy).")
+                "Authentication is enabled, and etcd refuses the controller: \(refusal). Members that exit are "
+                    + "restarted, but membership is not changed and no snapshots are taken until "
+                    + "\(self.builder.userRemedy).")
         }
         guard self.view.isQuorate else {
-            return self.make("AuthenticationRequired", .unknown, "NoAnswer", "No leader could be asked.")
+            return self.make("AuthenticationRequired", .unknown, "NoAnswer", "No leader is reachable.")
         }
         return self.make("AuthenticationRequired", .false, "NotRequired", "")
     }

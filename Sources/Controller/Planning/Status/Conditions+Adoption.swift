@@ -20,7 +20,7 @@ extension Conditions {
         guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
         return self.make(
             "Adopting", .true, "ReplacingMembers",
-            "\(gone.count) of \(members.count) members of the running cluster are replaced."
+            "\(gone.count) of \(members.count) members of the adopted cluster have been replaced."
                 + (adoption?.remainingClientsMessage.map { " \($0)." } ?? ""))
     }
 }

@@ -12,11 +12,11 @@ extension Conditions {
         let operation = self.status.operation
         let lack = self.lack
         guard operation != nil || lack != nil || updated.status == .false else {
-            return self.make("Progressing", .false, "AsSpecified", "No change is in flight.")
+            return self.make("Progressing", .false, "AsSpecified", "No change is in progress.")
         }
         let wanted = operation?.intent ?? lack ?? updated.message
         if self.status.phase == .paused {
-            let remedy = "Nothing is done until: quorate resume \(self.builder.name)"
+            let remedy = "Nothing is changed until you run: quorate resume \(self.builder.name)"
             return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
         }
         if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }
@@ -24,7 +24,7 @@ extension Conditions {
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
             return self.make(
                 "Progressing", .false, "Blocked",
-                "\(wanted) \(first.action) waits: \(first.reason). It continues when: \(first.unblockedWhen)")
+                "\(wanted) \(first.action) is blocked: \(first.reason). It continues when: \(first.unblockedWhen)")
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
         if let operation {
@@ -72,26 +72,26 @@ extension Conditions {
         let others = groups.map { " \($0.names.joined(separator: ", ")): \($0.message)." }.joined()
         let count =
             ready > wanted
-            ? "\(ready) members are ready, and the spec wants \(wanted)." : "\(ready) of \(wanted) members are ready."
+            ? "\(ready) members are ready, and the spec requires \(wanted)." : "\(ready) of \(wanted) members are ready."
         return count + others
     }
 
     /// Why a member is not ready.
     private func message(for member: MemberStatus) -> String {
-        guard let view = self.view[member.name] else { return "not known" }
+        guard let view = self.view[member.name] else { return "unknown" }
         if let process = view.process, self.builder.awaitsPod(process) {
-            return process.lastOutput.map { "its pod does not run yet: \($0)" } ?? "its pod does not run yet"
+            return process.lastOutput.map { "its pod is not running yet: \($0)" } ?? "its pod is not running yet"
         }
         if view.isUnreachable { return self.builder.unreachable(member.host) }
         if view.isAdopted {
-            return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and silent"
+            return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and unresponsive"
         }
         if member.state == .removing { return "leaving" }
         if view.process == nil { return "without a directory" }
         if view.isLost { return DecisionBuilder.lostData }
         if !view.isRunning { return "not running" }
         if let refusal = view.refusal { return refusal.message }
-        if view.response == nil { return "running, without an answer" }
+        if view.response == nil { return "running, but unresponsive" }
         if !view.isHealthy { return "without a leader" }
         return view.isLearner ? "catching up" : "starting"
     }
@@ -108,13 +108,14 @@ extension Conditions {
         }
         // Of members that do not run, or that no leader lists, nothing is known.
         guard self.view.membershipKnown else {
-            return self.make("AllMembersUpdated", .unknown, "NoAnswer", "No leader could be asked for the members.")
+            return self.make(
+                "AllMembersUpdated", .unknown, "NoAnswer", "The member list is unknown, because no leader is reachable.")
         }
         if outdated.isEmpty, let condition = self.membersThatAreNotRestarted() { return condition }
         if outdated.isEmpty {
             return self.make(
                 "AllMembersUpdated", .true, "AllMembersUpdated",
-                "Every member that runs has the engine of the spec, with its options.")
+                "Every running member has the engine and options of the spec.")
         }
         let others = outdated.filter { self.builder.runsOtherEngine($0) }
         if !others.isEmpty, let refusal = self.builder.versionRefusal {
@@ -122,7 +123,8 @@ extension Conditions {
             return self.make("AllMembersUpdated", .false, reason, refusal)
         }
         let what =
-            others.isEmpty ? "with older options" : "another engine than \(self.builder.engineDescription), or older options"
+            others.isEmpty
+            ? "with outdated options" : "an engine other than \(self.builder.engineDescription), or outdated options"
         let names = outdated.map(\.name).joined(separator: ", ")
         return self.make(
             "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
@@ -135,10 +137,12 @@ extension Conditions {
             return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
         }
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
-        return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still of the adopted cluster.")
-            ?? condition(asFound, "RestartRequired", "runs the adopted engine until: quorate restart \(self.builder.name)")
+        return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
             ?? condition(
-                self.builder.membersIgnoringFlags, "AgentOutdated", "its agent ignores options of the spec: upgrade it.")
+                asFound, "RestartRequired", "runs its original engine until you run: quorate restart \(self.builder.name)")
+            ?? condition(
+                self.builder.membersIgnoringFlags, "AgentOutdated",
+                "its agent ignores some options of the spec: upgrade the agent.")
     }
 }
 
@@ -164,9 +168,12 @@ extension DecisionBuilder {
         guard !lost.isEmpty else { return nil }
         let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
         let gone = "A member's data directory is gone (\(places))."
-        if self.hasCopy { return ("Replaceable", "\(gone) Others have the data.") }
-        guard lost.contains(where: \.isHealthy) else { return ("NoCopy", "\(gone) No member that answers has the data.") }
-        return ("LastCopy", "\(gone) It is on no disk any more, and is lost when the processes that still serve it exit.")
+        if self.hasCopy { return ("Replaceable", "\(gone) Other members have the data.") }
+        guard lost.contains(where: \.isHealthy) else { return ("NoCopy", "\(gone) No reachable member has the data.") }
+        return (
+            "LastCopy",
+            "\(gone) The data is no longer on any disk, and will be lost when the processes that still serve it exit."
+        )
     }
 
     /// Warns once of data that is gone; the condition stays for as long.

@@ -14,6 +14,7 @@ extension Conditions {
         guard !shared.isEmpty else { return nil }
         return self.make(
             "MembersShareNode", .true, "TooFewNodes",
-            "\(shared.joined(separator: "; ")), and fail with it. Pods that are made anew spread over free nodes.")
+            "\(shared.joined(separator: "; ")), and would fail together with it. Re-created pods are spread over "
+                + "the available nodes.")
     }
 }

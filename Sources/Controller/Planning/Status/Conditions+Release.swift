@@ -26,8 +26,8 @@ extension DecisionBuilder {
         let affected = members.filter { $0.engine == EngineType.etcd.rawValue && EtcdRelease.mayLoseEntries($0.version) }
         guard !affected.isEmpty else { return nil }
         let versions = Set(affected.map(\.version)).sorted().joined(separator: " and ")
-        return "Members run etcd \(versions). Releases 3.5.0 to 3.5.2 can lose entries when they are killed under load. "
-            + "Install 3.5.3 or later and name it in spec.engine.version, or use type Native. Until then members compare their "
-            + "data with the others' when they start again."
+        return "Members run etcd \(versions). Versions 3.5.0 to 3.5.2 can lose entries if they are killed under load. "
+            + "Install 3.5.3 or later and set it in spec.engine.version, or use type Native. Until then, members "
+            + "compare their data with the others' at each start."
     }
 }

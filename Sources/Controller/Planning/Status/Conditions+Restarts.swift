@@ -11,8 +11,8 @@ extension Conditions {
             conditions.append(
                 self.make(
                     "RestartAdvised", .true, "ProgramReplaced",
-                    "\(old.joined(separator: ", ")) still \(run) the program from before it was replaced. To restart members "
-                        + "with the new one, one at a time: quorate restart \(self.builder.name)"
+                    "\(old.joined(separator: ", ")) still \(run) a binary that has been replaced. For a rolling "
+                        + "restart with the new one: quorate restart \(self.builder.name)"
                 ))
         }
         if let restart = self.status.restart, !restart.waiting.isEmpty {
@@ -20,7 +20,7 @@ extension Conditions {
             conditions.append(
                 self.make(
                     "Restarting", .true, "Ordered",
-                    "Still to be restarted, one at a time, the leader last: \(waiting.joined(separator: ", "))."))
+                    "Still to be restarted, one at a time and the leader last: \(waiting.joined(separator: ", "))."))
         }
         return conditions
     }

@@ -20,7 +20,13 @@ extension Conditions {
             return notReady(available, isStalled: needsPerson || self.status.alarms.contains(.corrupt))
         }
         guard isSettled else { return notReady(progressing, isStalled: needsPerson) }
+        if let updated = find("AllMembersUpdated"), updated.status == .unknown {
+            let refusal = find("AuthenticationRequired").flatMap { $0.status == .true ? $0 : nil }
+            var cause = refusal ?? updated
+            cause.status = .unknown
+            return notReady(cause, isStalled: refusal != nil)
+        }
         if let restarting = find("Restarting") { return notReady(restarting, isStalled: false) }
-        return [self.make("Ready", .true, "AsSpecified", "The cluster serves, and is as its spec says.")]
+        return [self.make("Ready", .true, "AsSpecified", "The cluster is available and matches its spec.")]
     }
 }

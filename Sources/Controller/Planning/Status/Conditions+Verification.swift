@@ -8,10 +8,10 @@ extension Conditions {
         if let damage = known.damage {
             return self.make(
                 "BackupVerified", .false, "SnapshotDamaged",
-                "\(damage.snapshot): \(damage.message). Nothing is removed until a newer snapshot has proven to be good.")
+                "\(damage.snapshot): \(damage.message). No snapshot is removed until a newer one has been verified.")
         }
         if let gap = self.builder.archiveDamage {
-            return self.make("BackupVerified", .false, "ArchiveDamaged", "A restore would end early: \(gap.message).")
+            return self.make("BackupVerified", .false, "ArchiveDamaged", "A restore would be incomplete: \(gap.message).")
         }
         guard let last = known.proofs.last else {
             return self.make("BackupVerified", .unknown, "NoProof", "No snapshot has been verified yet.")

@@ -64,17 +64,19 @@ extension DecisionBuilder {
         if self.spec.deletionPolicy == .retain, let found = classes.first(where: \.deletesVolumes) {
             return (
                 "VolumesGoWithClaims",
-                "deletionPolicy Retain keeps claims when the cluster is deleted. Whoever deletes a claim or the namespace "
-                    + "deletes the data too, since the storage class \(found.name) has reclaimPolicy Delete. To keep volumes "
-                    + "even then: kubectl patch pv NAME -p '{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}}'"
+                "deletionPolicy Retain keeps the PVCs when the cluster is deleted. But deleting a PVC or the "
+                    + "namespace deletes the data, because the storage class \(found.name) has reclaimPolicy Delete. To "
+                    + "keep the volumes even then: kubectl patch pv NAME -p "
+                    + "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}'"
             )
         }
         if self.spec.replicas > 1, let found = classes.first(where: \.ignoresZones) {
             return (
                 "VolumesIgnoreZones",
-                "The storage class \(found.name) has volumeBindingMode Immediate: volumes are made in any zone before pods "
-                    + "have nodes, so members may share a zone or find no node. A class with WaitForFirstConsumer avoids that; "
-                    + "name it in spec.runtime.kubernetes.storage.class, and members added later use it."
+                "The storage class \(found.name) has volumeBindingMode Immediate: volumes are provisioned before "
+                    + "pods are scheduled, so members may share a zone or be unschedulable. Set a class with "
+                    + "WaitForFirstConsumer in spec.runtime.kubernetes.storage.class. It applies to members that are "
+                    + "added later."
             )
         }
         return nil

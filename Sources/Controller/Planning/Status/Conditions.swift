@@ -49,14 +49,14 @@ struct Conditions {
         if self.view.isServing {
             let alarms = self.builder.input.observed.alarms ?? []
             if alarms.contains(where: { $0.alarm == .corrupt }) {
-                return self.make("Available", .false, "Corrupt", "Writes are refused, since the data of members differs.")
+                return self.make("Available", .false, "Corrupt", "Writes are refused, because the members' data differs.")
             }
             if alarms.contains(where: { $0.alarm == .noSpace }) {
                 return self.make("Available", .false, "NoSpace", "A database is full: writes are refused.")
             }
             if self.builder.awaitsAuthentication {
                 return self.make(
-                    "Available", .false, "AuthenticationPending", "spec.auth is given, and authentication is not enabled yet.")
+                    "Available", .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")
             }
             return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
@@ -120,7 +120,7 @@ struct Conditions {
         if let kept = self.kept("Quorate") { return kept }
         if self.builder.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
-            return self.make("Quorate", .false, "Creating", "The cluster is being made.")
+            return self.make("Quorate", .false, "Creating", "The cluster is being created.")
         }
         return self.make("Quorate", .false, "QuorumLost", self.why)
     }
@@ -131,7 +131,7 @@ struct Conditions {
         }
         if let problem = self.builder.ephemeralStore, self.builder.spec.backup != nil || self.status.backup.lastSnapshot != nil
         {
-            let remedy = "Use a bucket, or a directory below ./backups with the operator's claim."
+            let remedy = "Use a bucket, or a directory under ./backups on the operator's PVC."
             return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
         }
         if let problem = self.builder.storeProblem {
@@ -152,12 +152,12 @@ struct Conditions {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
         if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {
-            return self.make("BackupReady", .false, "NoSnapshot", "There is none any more: the last one was \(last.uri)")
+            return self.make("BackupReady", .false, "NoSnapshot", "No snapshot is left. The last one was \(last.uri)")
         }
         if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
             return self.make(
                 "BackupReady", .false, "NoSnapshot",
-                "Every snapshot is from before the cluster was restored: none has what was written since.")
+                "Every snapshot predates the last restore, so none has the writes made since.")
         }
         guard let last = self.status.backup.lastSnapshot else {
             return self.make("BackupReady", .false, "NoSnapshot", "There is no snapshot yet.")
@@ -188,7 +188,7 @@ struct Conditions {
 
     private func certificateExpiry() -> Condition {
         guard self.builder.spec.tls != nil else {
-            return self.make("CertificateExpiry", .false, "NoCertificates", "The cluster speaks clear text.")
+            return self.make("CertificateExpiry", .false, "NoCertificates", "The cluster uses plaintext.")
         }
         if let problem = self.builder.certificateProblem {
             return self.make("CertificateExpiry", .true, problem.reason, problem.message)
@@ -204,12 +204,12 @@ struct Conditions {
         guard !unknown.isEmpty else { return self.make("SchedulesReady", .true, "SchedulesReady", "") }
         return self.make(
             "SchedulesReady", .false, "UnknownTimeZone",
-            "This machine does not know \(unknown.joined(separator: " and ")); nothing runs by that schedule.")
+            "This host does not have \(unknown.joined(separator: " and ")), so that schedule does not run.")
     }
 
     private func alarmsActive() -> Condition {
         guard let alarms = self.builder.input.observed.alarms else {
-            return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members could not be asked for their alarms.")
+            return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members' alarms could not be read.")
         }
         let message = alarms.map { alarm in
             let name = self.view.members.first { $0.id == alarm.memberID }?.name
@@ -225,18 +225,18 @@ struct Conditions {
     private func clusterIDMismatch() -> Condition {
         guard let expected = self.status.clusterID else { return self.make("ClusterIDMismatch", .unknown, "NoClusterID", "") }
         guard self.builder.input.observed.probes.contains(where: { $0.status != nil }) else {
-            return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster id.")
+            return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster ID.")
         }
         let others = self.builder.input.observed.probes.filter { probe in
             guard let id = probe.status?.header.clusterID, id != 0 else { return false }
             return String(id, radix: 16) != expected
         }
         return others.isEmpty
-            ? self.make("ClusterIDMismatch", .false, "OneCluster", "Every member that answers is of cluster \(expected).")
+            ? self.make("ClusterIDMismatch", .false, "OneCluster", "Every reachable member belongs to cluster \(expected).")
             : self.make(
                 "ClusterIDMismatch", .true, "AnotherCluster",
-                "\(others.map(\.name).joined(separator: ", ")) \(others.count == 1 ? "answers" : "answer") for a cluster other "
-                    + "than \(expected)."
+                "\(others.map(\.name).joined(separator: ", ")) \(others.count == 1 ? "answers" : "answer") as a "
+                    + "member of a cluster other than \(expected)."
             )
     }
 
@@ -257,7 +257,7 @@ struct Conditions {
 
     private func paused() -> Condition {
         self.builder.spec.paused
-            ? self.make("Paused", .true, "SpecPaused", "quorate resume \(self.builder.name) goes on.")
+            ? self.make("Paused", .true, "SpecPaused", "To continue, run: quorate resume \(self.builder.name)")
             : self.make("Paused", .false, "NotPaused", "")
     }
 
@@ -277,6 +277,6 @@ struct Conditions {
         let more = differences.count > 4 ? "; and \(differences.count - 4) more" : ""
         return self.make(
             "Synced", .false, "Differs",
-            "\(shown)\(more). It stays so until that part of the file changes, or you run: quorate apply -f \(note.file)")
+            "\(shown)\(more). This lasts until that part of the file changes, or you run: quorate apply -f \(note.file)")
     }
 }

@@ -10,7 +10,9 @@ extension DecisionBuilder {
             if process.pid != nil {
                 self.memory.vanished.remove(member.name)
                 // One that never ran has no engine yet, and is told of as a new member.
-                if previous.pid == nil, !previous.engine.isEmpty { self.event("MemberStarted", "\(member.name) runs again.") }
+                if previous.pid == nil, !previous.engine.isEmpty {
+                    self.event("MemberStarted", "\(member.name) is running again.")
+                }
                 continue
             }
             // etcd has a member end that it does not list any more.
@@ -22,9 +24,9 @@ extension DecisionBuilder {
             if previous.pid != nil { self.memory.vanished.insert(member.name) }
             guard let ending = process.ending, self.memory.vanished.remove(member.name) != nil else { continue }
             let time = ending.ranFor.map { " It had run for \($0.roundedText)." } ?? ""
-            let message = process.lastOutput.map { $0.prefix(500) } ?? "no controller saw how"
+            let message = process.lastOutput.map { $0.prefix(500) } ?? "the exit status is unknown"
             self.event(
-                "MemberEnded", "The process of \(member.name) ended: \(message).\(time)", .warning,
+                "MemberEnded", "The process of \(member.name) exited: \(message).\(time)", .warning,
                 series: "\(member.name) \(ending.how ?? "")")
         }
     }

@@ -19,16 +19,16 @@ extension DecisionBuilder {
         }
         if let first = unknown.first {
             self.block(
-                "Retention", "\(unknown.count) snapshots have no mark and another cluster id, from \(first.name) on",
-                until: "they are moved away; until then each can be restored by its name, and none is removed")
+                "Retention", "\(unknown.count) snapshots have no owner and a different cluster ID, starting with \(first.name)",
+                until: "they are moved away; until then, each can be restored by name, and none is removed")
         }
         for stranger in self.input.observed.strangers {
             self.block(
                 "Adopt", stranger,
                 until: self.runtime.usesVolumeClaims
-                    ? "a new cluster takes it over, or, if nobody needs its data, the claim is deleted"
-                    : "the controller gets its former --data-dir back, or is started once with "
-                        + "`quorate run --recover`; or, if nobody needs what is there, it is moved away")
+                    ? "a new cluster reuses it, or, if its data is not needed, the PVC is deleted"
+                    : "the controller is started with its previous --data-dir, or once with `quorate run "
+                        + "--recover`; or, if the data is not needed, it is moved away")
         }
         self.reportCertificates()
         self.reportHosts()
@@ -233,9 +233,9 @@ extension DecisionBuilder {
         let (error, isAway) = (trouble.error, trouble.error.code == .unavailable)
         if isAway, !error.isLasting, let since = trouble.since, self.now - since < .seconds(60) { return nil }
         var message = error.message
-        if isAway { message += ". It is asked again by itself" }
-        if error.code == .conflict { message += ". Something else writes there: no other cluster or program may" }
-        if let time = trouble.listedAt { message += ". Until it can be read, its listing of \(time) is used" }
+        if isAway { message += ". This is retried automatically" }
+        if error.code == .conflict { message += ". Something else writes to it, which no other cluster or program may do" }
+        if let time = trouble.listedAt { message += ". Until it can be read, the listing from \(time) is used" }
         let isPlain = [.unavailable, .denied, .full, .conflict].contains(error.code)
         return (isPlain ? error.reason : "StoreUnreadable", message)
     }
@@ -251,22 +251,27 @@ extension DecisionBuilder {
             $0.labels.clusterID == self.status.clusterID && $0.contents.revision >= archive.disagreementRevision
         }
         if let disagreement = archive.disagreement, !isCovered {
-            return ("ArchiveDisagrees", "The archive lacks what the cluster reported: \(disagreement). Take a snapshot.")
+            return (
+                "ArchiveDisagrees", "The WAL archive lacks entries that the cluster reported: \(disagreement). Take a snapshot."
+            )
         }
         if let failure = archive.failure { return ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
             return (
-                "ArchiveBehind", "The archive lacks \(lag.revisions) entries of the log, and has lagged for \(lag.seconds) s."
+                "ArchiveBehind", "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
             )
         }
         let window = self.status.backup.recoveryWindow
         // Nothing brings it back: who was told for an hour, and can restore what came after it, need not be told for longer.
         if let loss = archive.loss, window == nil || self.now - loss.foundAt < .seconds(3600) {
-            let rest = window.map { "Any moment from \($0.earliest) on can be restored." }
-            return ("ArchiveIncomplete", "\(loss.message). \(rest ?? "Take a snapshot: any moment after it can be restored.")")
+            let rest = window.map { "Point-in-time recovery is possible from \($0.earliest) on." }
+            return (
+                "ArchiveIncomplete",
+                "\(loss.message). \(rest ?? "Take a snapshot: point-in-time recovery is possible from then on.")"
+            )
         }
         if let began = archive.began, self.status.backup.recoveryWindow == nil {
-            return ("ArchiveInterrupted", "\(began). What lies between can be restored once a snapshot is taken.")
+            return ("ArchiveInterrupted", "\(began). Point-in-time recovery resumes with the next snapshot.")
         }
         return nil
     }

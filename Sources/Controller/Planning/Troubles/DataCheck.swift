@@ -54,8 +54,8 @@ public struct DataCheck: Sendable, Hashable {
 extension TroubleKind {
     static let memberDiffers = TroubleKind(
         "MemberDiffers", "A member's data differs from the others' at the same revision.",
-        advice: "Quorate replaces a member that differs from a majority. Where there is no majority, a person decides which "
-            + "member is right: quorate restore shows what can be restored.",
+        advice: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member "
+            + "is correct: quorate restore shows what can be restored.",
         readings: { input in
             let check = input.data
             if check.last == nil || check.last?.failure != nil { return [.missing] }
@@ -69,26 +69,28 @@ extension TroubleKind {
                 let names = MetricText.list(found.members)
                 return FoundTrouble(
                     reason: "Replaced",
-                    message: "\(names) had other data than the majority until \(found.time): most likely a disk or memory "
-                        + "changed it. All members have the same data again. Test that machine's memory and disk",
+                    message: "The data of \(names) differed from the majority's until \(found.time), most likely "
+                        + "because of faulty memory or a faulty disk. All members have the same data again. Test "
+                        + "that host's memory and disk",
                     members: found.members, value: 0)
             case .differ(let ids):
                 let members = input.names(of: ids)
                 let names = MetricText.list(members)
                 return FoundTrouble(
                     reason: "DiffersFromMajority",
-                    message: "\(names) \(members.count == 1 ? "has" : "have") other data than the majority, compared at "
-                        + "revision \(revision): most likely a disk or memory changed it. Quorate replaces "
-                        + "\(members.count == 1 ? "it" : "them one by one"). Test that machine's memory and disk",
+                    message: "\(names) \(members.count == 1 ? "has" : "have") different data from the majority at "
+                        + "revision \(revision), most likely because of faulty memory or a faulty disk. Quorate "
+                        + "replaces \(members.count == 1 ? "it" : "them one at a time"). Test that host's memory and "
+                        + "disk",
                     members: members, value: Double(members.count))
             case .split:
                 let name = input.cluster.metadata.name
                 let members = input.names(of: Array((input.data.evidence?.hashes ?? [:]).keys))
                 return FoundTrouble(
                     reason: "NoMajority",
-                    message: "\(MetricText.list(members)) have different data, compared at revision \(revision), and no "
-                        + "majority agrees: nobody knows which is right, and none is replaced. Compare what matters on each: "
-                        + "etcdctl get --consistency=s. See what can be restored: quorate restore \(name)",
+                    message: "\(MetricText.list(members)) have different data at revision \(revision), and no majority "
+                        + "agrees, so none is replaced. Compare important keys on each with etcdctl get "
+                        + "--consistency=s. To see what can be restored: quorate restore \(name)",
                     members: members, value: Double(members.count))
             }
         })

@@ -53,7 +53,7 @@ extension TroubleKind {
         if self.type == TroubleKind.memberDiffers.type, let failure = input.data.last?.failure, !isRemembered {
             return TroubleVerdict(
                 type: self.type, status: .unknown, reason: "NotCompared",
-                message: "Members' data was not compared: \(failure).")
+                message: "The members' data was not compared: \(failure).")
         }
         let readings = self.readings(input)
         let isKnown = readings.contains(where: \.isHeld)
@@ -65,10 +65,11 @@ extension TroubleKind {
         if isKnown { return TroubleVerdict(type: self.type, status: .false, reason: "NotFound", message: "") }
         return readings.contains(.early) || isNew
             ? TroubleVerdict(
-                type: self.type, status: .unknown, reason: "Measuring", message: "This will be known in a few minutes.")
+                type: self.type, status: .unknown, reason: "Measuring",
+                message: "Not enough measurements yet. This takes a few minutes.")
             : TroubleVerdict(
                 type: self.type, status: .unknown, reason: "NoFigures",
-                message: "No member reports the figures that this check needs.")
+                message: "No member reports the metrics that this check needs.")
     }
 }
 

@@ -6,9 +6,9 @@ internal import Resources
 
 extension TroubleKind {
     static let leaderUnstable = TroubleKind(
-        "LeaderUnstable", "The cluster elects a leader again and again, and takes no writes meanwhile.",
-        advice: "Mend SlowLog, SlowNetwork or Overloaded where one of them is True; else look at members' logs for why they "
-            + "lose their leader.",
+        "LeaderUnstable", "The cluster has frequent leader elections, and accepts no writes during each.",
+        advice: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for "
+            + "why they lose their leader.",
         read: { history in history.leaderChanges(over: .seconds(900)) },
         judge: { view in
             guard let worst = view.values.worst, worst.value >= (view.wasTrue ? 2 : TroubleInput.maxElections) else {
@@ -20,16 +20,16 @@ extension TroubleKind {
             }
             return FoundTrouble(
                 reason: "FrequentElections",
-                message: "The leader changed \(MetricText.whole(worst.value)) times within 15 minutes, and neither disks nor "
-                    + "the network are slow: members lack CPU, or are restarted. See what they say: quorate logs "
+                message: "The leader changed \(MetricText.whole(worst.value)) times in 15 minutes, and neither the "
+                    + "disks nor the network are slow. Members may lack CPU, or are being restarted. Check their "
+                    + "logs: quorate logs "
                     + view.input.cluster.metadata.name,
                 members: [], value: worst.value)
         })
 
     static let overloaded = TroubleKind(
-        "Overloaded", "Members do not keep up with what clients ask of them.",
-        advice: "Give members more CPU, or let clients ask for less: shorter ranges, fewer writes, fewer watches of the "
-            + "same keys.",
+        "Overloaded", "Members cannot keep up with client requests.",
+        advice: "Give the members more CPU, or reduce the load: smaller ranges, fewer writes, fewer watches on the same keys.",
         read: { history in
             let readings = OverloadSign.all.map { $0.read(history) }
             return readings.first(where: \.isHeld) ?? readings.first { $0 == .early } ?? .missing
@@ -71,27 +71,27 @@ private struct OverloadSign: Sendable {
         OverloadSign(
             reason: "LateHeartbeats", limit: 60, read: { history in history.rate { $0.lateHeartbeats } },
             message: {
-                "\($0) sent \($1) heartbeats a minute too late, though its disk is quick: it lacks CPU. See what takes it, "
-                    + "with top on its machine, and give members more"
+                "\($0) sends \($1) late heartbeats a minute although its disk is fast, so it lacks CPU. Run top on "
+                    + "its host, and give the members more CPU"
             }),
         // Five a second, as in etcd's own alert.
         OverloadSign(
             reason: Self.failedProposals, limit: 300, read: { history in history.rate { $0.failedProposals } },
             message: {
-                "\($1) writes a minute fail on \($0): more come than the cluster can take. Let clients write less at once, and "
-                    + "see the member's log"
+                "\($1) writes a minute fail on \($0), because the cluster is overloaded. Reduce concurrent writes, "
+                    + "and check the member's log"
             }),
         OverloadSign(
             reason: "PendingProposals", limit: 1000, read: { history in history.level { $0.pendingProposals } },
             message: {
-                "\($1) writes wait on \($0) all the time: more come than the cluster can take. Let clients write less at once, "
-                    + "or give members more CPU and quicker disks"
+                "\($1) writes are constantly pending on \($0), because the cluster is overloaded. Reduce "
+                    + "concurrent writes, or give the members more CPU and faster disks"
             }),
         OverloadSign(
             reason: "SlowApplies", limit: 30, read: { history in history.rate { $0.slowApplies } },
             message: {
-                "\($1) requests a minute take \($0) longer than 100 ms to apply: large ranges and transactions, or a lack of "
-                    + "CPU, do that. Its log names the requests; let clients read in pages"
+                "\($1) requests a minute take longer than 100 ms to apply on \($0). The usual causes are large "
+                    + "ranges or transactions, and a lack of CPU. Its log names the requests; make clients paginate"
             }),
     ]
 }
@@ -122,7 +122,7 @@ extension FoundTrouble {
         guard elections >= TroubleInput.maxElections else { return self }
         var found = self
         found.message =
-            "The leader changed \(MetricText.whole(elections)) times within 15 minutes, most likely for this: \(self.message)"
+            "The leader changed \(MetricText.whole(elections)) times in 15 minutes. The likely cause: \(self.message)"
         return found
     }
 }

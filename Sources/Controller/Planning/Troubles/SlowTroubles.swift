@@ -8,30 +8,29 @@ internal import Resources
 
 extension TroubleKind {
     static let slowLog = TroubleKind(
-        "SlowLog", "A member's disk takes long to make its log durable, and every write waits for that.",
-        advice: "Give members disks of their own, best SSDs, and look for what else writes to the disk of the member that "
-            + "is named.",
+        "SlowLog", "WAL fsync is slow on a member's disk, and every write waits for it.",
+        advice: "Give the members dedicated disks, preferably SSDs, and check what else writes to that member's disk.",
         read: { history in history.percentile { $0.logSyncs } },
         judge: { view in
             let limit = max(0.1, view.input.cluster.spec.options.heartbeatInterval.inSeconds)
-            return view.slowDisk("fsync of the log", limit: limit)?.withElections(view.input)
+            return view.slowDisk("WAL fsync", limit: limit)?.withElections(view.input)
         })
 
     static let slowCommits = TroubleKind(
-        "SlowCommits", "A member's disk takes long to commit the database.",
-        advice: "Look for what else uses the disk of the member that is named; smaller transactions and values help as well.",
+        "SlowCommits", "Database commits are slow on a member's disk.",
+        advice: "Check what else uses that member's disk. Smaller transactions and values also help.",
         read: { history in history.percentile { $0.backendCommits } },
         judge: { view in
-            guard let found = view.slowDisk("a commit of the database", limit: 0.25) else { return nil }
+            guard let found = view.slowDisk("A database commit", limit: 0.25) else { return nil }
             // The same disk: it is told of once.
             let known = Self.slowLog.detect(view.input)?.members ?? []
             return found.members.allSatisfy(known.contains) ? nil : found.withElections(view.input)
         })
 
     static let slowNetwork = TroubleKind(
-        "SlowNetwork", "Messages between members take long, and every write waits for a majority of them.",
-        advice: "Look for lost packets and full links between the members that are named; members that are far apart need "
-            + "a longer heartbeat interval and election timeout.",
+        "SlowNetwork", "Network latency between members is high, and every write waits for a majority of them.",
+        advice: "Check for packet loss and saturated links between those members. Distant members need a longer "
+            + "heartbeat interval and election timeout.",
         readings: { input in
             // Who is alone sends nothing.
             if input.cluster.status.members.count == 1 { return [.held(low: 0, high: 0)] }
@@ -64,13 +63,14 @@ extension TroubleView {
         if let best = others.worst {
             message =
                 "\(what) takes \(time) at the 99th percentile on \(MetricText.list(slow.names)), and "
-                + "\(MetricText.time(best.value)) on the others: the disk there is slow, or something else keeps it busy. "
-                + "See what does: iostat -x 5\(place), and pidstat -d 5"
+                + "\(MetricText.time(best.value)) on the others, so that disk is slow or busy. To see what uses it: "
+                + "iostat -x 5\(place), and pidstat -d 5"
         } else {
             message =
-                "\(what) takes \(time) at the 99th percentile on \(slow.count == 1 ? worst.member : "every member"): "
-                + "\(self.sharesDisk ? "they share this machine's disk, which is" : "the disks are") too slow or too busy. "
-                + "See what keeps them busy: iostat -x 5\(place), and pidstat -d 5"
+                "\(what) takes \(time) at the 99th percentile on "
+                + "\(slow.count == 1 ? worst.member : "every member"): "
+                + "\(self.sharesDisk ? "they share this host's disk, which is" : "the disks are") too slow or too "
+                + "busy. To see what uses the disk: iostat -x 5\(place), and pidstat -d 5"
         }
         return FoundTrouble(
             reason: others.isEmpty ? "SlowDisks" : "SlowDisk", message: message.capitalizedFirst, members: slow.names,
@@ -105,7 +105,7 @@ extension TroubleView {
             return own.count > 1 && own.allSatisfy { $0.time >= limit }
         }
         let time = MetricText.time(worst.time)
-        let next = "See whether packets are lost, or the link is full: ping -c 100, and ip -s link, between their machines"
+        let next = "Check for packet loss or a saturated link between their hosts: ping -c 100, and ip -s link"
         let ends = worst.ends.sorted { $0.naturallyPrecedes($1) }
         if lone.count == 1 {
             let rest = links.filter { !$0.ends.contains(lone[0]) }.map(\.time).max()

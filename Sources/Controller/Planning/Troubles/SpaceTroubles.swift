@@ -6,36 +6,36 @@ internal import Resources
 
 extension TroubleKind {
     static let largeDatabase = TroubleKind(
-        "LargeDatabase", "The database comes close to its quota; at the quota the cluster refuses writes.",
-        advice: "Remove keys that nobody needs, compact and defragment, or raise the quota.",
+        "LargeDatabase", "The database is close to its quota. At the quota, the cluster refuses writes.",
+        advice: "Delete unused keys, compact and defragment, or raise the quota.",
         read: { history in history.level { $0.quotaShare } },
         judge: { view in
             let (name, now) = (view.input.cluster.metadata.name, view.input.now)
             // Then the database is full, and that is told.
             if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
-            let next = "Remove keys that nobody needs, or raise spec.storage.quota. quorate describe ec \(name) shows the sizes"
+            let next = "Delete unused keys, or raise spec.storage.quota. quorate describe ec \(name) shows the sizes"
             let fragmented = Self.fragmented.detect(view.input)?.members ?? []
             // As in etcd's own alert.
             let near = view.values.filter { $0.value >= (view.wasTrue ? 0.9 : 0.95) && !fragmented.contains($0.member) }
             if let worst = near.worst {
                 return FoundTrouble(
                     reason: "QuotaNear",
-                    message: "The database of \(worst.member) has \(MetricText.percent(worst.value)) of its quota; at the "
-                        + "quota the cluster refuses writes. \(next)",
+                    message: "The database of \(worst.member) uses \(MetricText.percent(worst.value)) of its quota. At "
+                        + "the quota, the cluster refuses writes. \(next)",
                     members: [worst.member], value: worst.value)
             }
             return view.forecast({ $0.databaseBytes }, end: { $0.quotaBytes }, besides: fragmented) { member, growth, end in
                 FoundTrouble(
                     reason: "QuotaForecast",
-                    message: "The database of \(member) grows by \(MetricText.bytes(growth)) an hour, and reaches its quota in "
-                        + "\(MetricText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
+                    message: "The database of \(member) grows by \(MetricText.bytes(growth)) an hour, and will reach "
+                        + "its quota in \(MetricText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
         })
 
     static let fragmented = TroubleKind(
         "Fragmented", "More than half of a member's database is free pages, which count towards its quota.",
-        advice: "Defragment the members one after another: a schedule in spec.maintenance does so.",
+        advice: "Defragment the members one at a time, for example with a schedule in spec.maintenance.",
         read: { history in history.level { $0.freeShare } },
         judge: { view in
             let free = view.values.filter { $0.value >= (view.wasTrue ? 0.4 : 0.5) }
@@ -45,52 +45,54 @@ extension TroubleKind {
             let next =
                 switch view.input.cluster.spec.maintenance.defragmentation {
                 case nil:
-                    "Nothing defragments members: set spec.maintenance.defragmentation, or do it by hand, one member at a "
-                        + "time: etcdctl defrag"
+                    "No defragmentation is configured: set spec.maintenance.defragmentation, or run etcdctl defrag "
+                        + "on one member at a time"
                 case let spec? where spec.schedule != nil:
-                    "It is defragmented when spec.maintenance.defragmentation.schedule says so"
+                    "It will be defragmented at the next run of spec.maintenance.defragmentation.schedule"
                 case _?:
-                    "It is defragmented by spec.maintenance.defragmentation once every member is healthy; a lower "
-                        + "minFragmentation or minReclaim there does so earlier"
+                    "It will be defragmented once every member is healthy. To do so earlier, lower "
+                        + "minFragmentation or minReclaim in spec.maintenance.defragmentation"
                 }
             // They count towards it, and nothing else has to be done about it.
             let share = latest?.quotaShare ?? 0
             let isNear = share >= 0.8
-            let quota = isNear ? "The file has \(MetricText.percent(share)) of its quota; at that writes are refused. " : ""
+            let quota = isNear ? "The file uses \(MetricText.percent(share)) of its quota, at which writes are refused. " : ""
             return FoundTrouble(
                 reason: "FreePages",
                 message:
-                    "\(MetricText.percent(worst.value)) of the database of \(worst.member) are free pages "
-                    + "(\(MetricText.bytes(bytes))), as is usual after many deleted keys were compacted. \(quota)\(next)",
+                    "\(MetricText.percent(worst.value)) of the database of \(worst.member) is free pages "
+                    + "(\(MetricText.bytes(bytes))), which is usual after many deleted keys were compacted. "
+                    + "\(quota)\(next)",
                 members: free.names, value: worst.value)
         })
 
     static let diskFilling = TroubleKind(
-        "DiskFilling", "The volume that a member's data is on runs full; a member without space stops.",
-        advice: "Remove other files from the volume, or make it larger.",
+        "DiskFilling", "A member's data volume is filling up. A member that runs out of space exits.",
+        advice: "Remove other files from the volume, or expand it.",
         read: { history in history.level { $0.diskFreeBytes } },
         judge: { view in
-            let next = "Remove other files from the volume, or make it larger. See what takes the space: du -x"
+            let next = "Remove other files from the volume, or expand it. To see what uses the space: du -x"
             let full = view.input.current.filter { view.isFull($0.history.latest) }
             if let least = full.min(by: { $0.history.free < $1.history.free }), view.values.names.contains(least.member) {
                 return FoundTrouble(
                     reason: "LittleSpace",
-                    message: "The volume of \(least.member) has \(MetricText.bytes(least.history.free)) left. A member without "
-                        + "space stops. \(next)",
+                    message: "The volume of \(least.member) has \(MetricText.bytes(least.history.free)) left. A member "
+                        + "that runs out of space exits. \(next)",
                     members: full.map(\.member), value: least.history.free)
             }
             return view.forecast({ $0.diskUsedBytes }, end: { $0.diskBytes }) { member, growth, end in
                 FoundTrouble(
                     reason: "SpaceForecast",
-                    message: "The volume of \(member) fills by \(MetricText.bytes(growth)) an hour, and is full in "
+                    message: "The volume of \(member) fills by \(MetricText.bytes(growth)) an hour, and will be full in "
                         + "\(MetricText.span(end)), at \(view.input.now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
         })
 
     static let logGrowing = TroubleKind(
-        "LogGrowing", "A member's log is much larger than it should be: a restart takes long, and the volume fills.",
-        advice: "Lower the snapshot count where values are large; else look at the member's log for why old segments stay.",
+        "LogGrowing", "A member's WAL is much larger than usual, which slows restarts and fills the volume.",
+        advice: "If values are large, lower the snapshot count. Otherwise check the member's log for why old segments "
+            + "are not purged.",
         read: { history in history.level { $0.logBytes } },
         judge: { view in
             // etcd keeps five segments of 64 MiB, and those that its last snapshot needs.
@@ -99,9 +101,10 @@ extension TroubleKind {
             let count = view.input.cluster.spec.options.snapshotCount
             return FoundTrouble(
                 reason: "LargeLog",
-                message: "The log of \(worst.member) has \(MetricText.bytes(worst.value)); about 320 MiB are usual. Members "
-                    + "keep what came after their last snapshot, which they make every \(count) entries: with large values "
-                    + "that is much. Lower spec.options.snapshotCount, or see why old segments stay: quorate logs "
+                message: "The WAL of \(worst.member) takes \(MetricText.bytes(worst.value)); about 320 MiB is usual. "
+                    + "Members keep the entries since their last Raft snapshot, which they take every \(count) "
+                    + "entries. If values are large, lower spec.options.snapshotCount. Otherwise see why old "
+                    + "segments are not purged: quorate logs "
                     + view.input.cluster.metadata.name,
                 members: large.names, value: worst.value)
         })

@@ -144,7 +144,7 @@ package struct Fields {
         } write: {
             .string($0)
         }
-        self.field(name, &value, format, "The only value that it may have: \(text).", .required)
+        self.field(name, &value, format, "Must be \(text).", .required)
     }
 
     /// A documented field that this version does not support, and therefore refuses.
@@ -244,7 +244,7 @@ package struct Fields {
         let known = Set(self.known)
         for entry in mapping.entries where !known.contains(entry.key) {
             let near = nearest(entry.key, in: self.known).map { "did you mean \($0)?" }
-            let hint = near ?? "known here: \(self.known.sorted().joined(separator: ", "))"
+            let hint = near ?? "the known fields are \(self.known.sorted().joined(separator: ", "))"
             self.reading.descend(entry.key) { $0.fail(entry.keyMark, "unknown field; \(hint)") }
         }
     }

@@ -50,7 +50,7 @@ extension Format where Value == String {
     static var host: Format {
         .text(schema: ["minLength": 1]) { text in
             let addresses = ["0.0.0.0", "::", "[::]"]
-            if addresses.contains(text) { return "must be an address that members can be reached by" }
+            if addresses.contains(text) { return "must be an address at which members can be reached" }
             return isIPv4(text) || isIPv6(text) || isHostName(text) ? nil : "must be an IP address or a host name"
         }
     }
@@ -98,7 +98,7 @@ extension Format where Value == String {
                 text.hasPrefix($0)
             }
             if text.contains("://"), !isKnown {
-                return "must be a path, or a URI that begins with file:/// or \(BucketKind.uriPrefixes)"
+                return "must be a path, or a URI that starts with file:/// or \(BucketKind.uriPrefixes)"
             }
             return text.utf8.count > 4096 ? "must be at most 4096 bytes" : nil
         }

@@ -99,7 +99,7 @@ enum PodSchema {
                 guard let inner = properties?[entry.key] ?? schema["additionalProperties"] else {
                     let known = properties?.keys ?? []
                     let near = nearest(entry.key, in: known).map { "did you mean \($0)?" }
-                    let hint = near ?? "known here: \(known.sorted().joined(separator: ", "))"
+                    let hint = near ?? "the known fields are \(known.sorted().joined(separator: ", "))"
                     reading.fail(entry.keyMark, "unknown field; \(hint)")
                     return (entry.key, entry.value)
                 }

@@ -2,24 +2,24 @@ extension EtcdCluster: ShownResource {
     public static let rows: [Row<EtcdCluster>] = [
         Row("Name", "The cluster's name.") { cluster, _ in .word(cluster.metadata.name) },
         Row(
-            "Ready", "Ready members, out of those that the spec asks for.",
+            "Ready", "Ready members, out of the desired number.",
             printed: PrinterColumn("integer", ".status.readyReplicas")
         ) { cluster, _ in
             let (ready, wanted) = (cluster.status.readyReplicas, cluster.spec.replicas)
             return .word("\(ready)/\(wanted)", ready == wanted ? nil : .notice)
         },
         Row(
-            "Quorate", "Whether a majority of the voters answers.",
+            "Quorate", "Whether the cluster has quorum.",
             printed: PrinterColumn("string", #".status.conditions[?(@.type=="Quorate")].status"#)
         ) { cluster, _ in
             let status = cluster.status.conditions.first { $0.type == "Quorate" }?.status ?? .unknown
             return .word(status.rawValue, status == .true ? nil : status == .false ? .bad : .notice)
         },
-        Row("Leader", "The member that leads.", printed: PrinterColumn("string", ".status.leader")) { cluster, _ in
+        Row("Leader", "The current leader.", printed: PrinterColumn("string", ".status.leader")) { cluster, _ in
             .text(cluster.status.leader)
         },
         Row(
-            "Revision", "The highest revision of the store that was seen.",
+            "Revision", "The highest revision observed.",
             printed: PrinterColumn("integer", ".status.revision")
         ) { cluster, _ in
             .text(cluster.status.revision > 0 ? String(cluster.status.revision) : nil)
@@ -30,7 +30,7 @@ extension EtcdCluster: ShownResource {
             .size(cluster.status.members.map(\.dbSize).max() ?? 0)
         },
         Row(
-            "Last Snapshot", "How long ago the last whole snapshot was taken.",
+            "Last Snapshot", "The age of the last complete snapshot.",
             printed: PrinterColumn("date", ".status.backup.lastSnapshot.takenAt")
         ) { cluster, _ in
             .age(cluster.status.backup.lastSnapshot?.takenAt)
@@ -40,7 +40,7 @@ extension EtcdCluster: ShownResource {
             let phase = cluster.metadata.deletionTimestamp == nil ? cluster.status.phase : .deleting
             return .word(phase.rawValue, phase.tone)
         },
-        Row("Age", "How long ago it was made.", printed: PrinterColumn("date", ".metadata.creationTimestamp")) { cluster, _ in
+        Row("Age", "The object's age.", printed: PrinterColumn("date", ".metadata.creationTimestamp")) { cluster, _ in
             .age(cluster.metadata.creationTimestamp)
         },
         Row(
@@ -51,8 +51,10 @@ extension EtcdCluster: ShownResource {
             if condition.status == .true { return .word("True") }
             return .word(condition.reason, condition.reason == "Differs" ? .notice : .bad)
         },
-        Row("Engine", "What its members run.", commands: .wide, api: .wide) { cluster, _ in .word(cluster.engineDescription) },
-        Row("Cluster ID", "The id that its members agreed on.", commands: .wide, api: .wide) { cluster, _ in
+        Row("Engine", "The engine that its members run.", commands: .wide, api: .wide) { cluster, _ in
+            .word(cluster.engineDescription)
+        },
+        Row("Cluster ID", "The etcd cluster ID.", commands: .wide, api: .wide) { cluster, _ in
             .text(cluster.status.clusterID)
         },
         Row("Synced", "Whether it matches its spec file, in one word.", commands: .never, api: .wide) { cluster, _ in
@@ -61,11 +63,11 @@ extension EtcdCluster: ShownResource {
         Row("Endpoints", "Its members' client URLs.", commands: .wide, api: .wide) { cluster, _ in
             .filled(cluster.status.members.map(\.endpoint).filter { !$0.isEmpty }.joined(separator: ","))
         },
-        Row("Doing", "The change in flight, or what keeps one from happening.", commands: .wide, api: .never) { cluster, _ in
+        Row("Doing", "The operation in progress, or what blocks it.", commands: .wide, api: .never) { cluster, _ in
             .text(cluster.doing)
         },
         // The last one, and empty where all is well: who reads the others by their place still finds them.
-        Row("Trouble", "What a person should act on first; empty where all is well.") { cluster, now in
+        Row("Trouble", "The most urgent problem. Empty if there is none.") { cluster, now in
             guard let trouble = cluster.troubles(at: now).first else { return .word("") }
             return .word(trouble.what, trouble.isGrave ? .bad : .notice)
         },
@@ -85,20 +87,20 @@ extension MemberStatus {
     public static let rows: [Row<MemberStatus>] = [
         Row("Member", "Its name.") { member, _ in .word(member.name) },
         // Of no interest where all are on the controller's machine.
-        Row("Host", "The machine that it is on.", where: { !$0.host.isEmpty }) { member, _ in .filled(member.host) },
-        Row("Role", "Whether it leads, follows or learns.") { member, _ in .filled(member.role) },
-        Row("State", "How it is.") { member, _ in .word(member.state.rawValue, member.state.tone) },
-        Row("Engine", "What it runs, and as which release of etcd.") { member, _ in
+        Row("Host", "The host that it runs on.", where: { !$0.host.isEmpty }) { member, _ in .filled(member.host) },
+        Row("Role", "Leader, follower or learner.") { member, _ in .filled(member.role) },
+        Row("State", "Its state.") { member, _ in .word(member.state.rawValue, member.state.tone) },
+        Row("Engine", "Its engine and etcd version.") { member, _ in
             .filled([member.engine, member.version].filter { !$0.isEmpty }.joined(separator: " "))
         },
         Row("DB Size", "Size of its database.") { member, _ in .size(member.dbSize) },
         Row("In Use", "How much of its database is in use.") { member, _ in .size(member.dbSizeInUse) },
-        Row("Raft Index", "The last entry of the log that it has.") { member, _ in
+        Row("Raft Index", "The index of its last Raft entry.") { member, _ in
             .text(member.raftIndex > 0 ? String(member.raftIndex) : nil)
         },
         Row("Endpoint", "Its client URL.") { member, _ in .filled(member.endpoint) },
-        Row("ID", "Its id in the cluster.", commands: .wide) { member, _ in .filled(member.id) },
-        Row("PID", "Its process.", commands: .wide) { member, _ in .text(member.pid.map { String($0) }) },
+        Row("ID", "Its member ID.", commands: .wide) { member, _ in .filled(member.id) },
+        Row("PID", "Its process ID.", commands: .wide) { member, _ in .text(member.pid.map { String($0) }) },
     ]
 }
 

@@ -35,7 +35,7 @@ public struct Cron: Sendable, Hashable, CustomStringConvertible {
         guard words.count == 5 else {
             throw CronError(
                 message:
-                    "must have five fields (minute hour day-of-month month day-of-week), and has \(words.count)"
+                    "must have five fields (minute hour day-of-month month day-of-week), not \(words.count)"
             )
         }
         self.minutes = try CronField.minute.parse(words[0])
@@ -47,7 +47,7 @@ public struct Cron: Sendable, Hashable, CustomStringConvertible {
         self.matchesEitherDay = !words[2].hasPrefix("*") && !words[4].hasPrefix("*")
         self.followsRealTime = words[0].hasPrefix("*") || words[1].hasPrefix("*")
         guard self.matchesEitherDay || self.hasDay else {
-            throw CronError(message: "never comes: none of these months has that day")
+            throw CronError(message: "never occurs: none of these months has that day")
         }
     }
 
@@ -120,7 +120,7 @@ struct CronField {
     private func item(_ text: String) throws(CronError) -> UInt64 {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard parts.count <= 2 else {
-            throw CronError(message: "\(self.name): a step is written once, as in */5")
+            throw CronError(message: "\(self.name): only one step is allowed, as in */5")
         }
         var step = 1
         if parts.count == 2 {

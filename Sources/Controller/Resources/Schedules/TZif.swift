@@ -42,7 +42,7 @@ private struct TZifReader {
 
     mutating func header() throws(ZoneError) -> Header {
         guard try self.read(4).elementsEqual("TZif".utf8) else {
-            throw ZoneError(message: "no TZif file")
+            throw ZoneError(message: "not a TZif file")
         }
         // The digit 2 or more, or zero for version 1.
         let version = try self.read(1).first ?? 0
@@ -116,7 +116,7 @@ private struct TZifReader {
     }
 
     private mutating func read(_ count: Int) throws(ZoneError) -> ArraySlice<UInt8> {
-        guard count <= self.rest.count else { throw ZoneError(message: "the file ends too soon") }
+        guard count <= self.rest.count else { throw ZoneError(message: "the file is truncated") }
         defer { self.rest = self.rest.dropFirst(count) }
         return self.rest.prefix(count)
     }

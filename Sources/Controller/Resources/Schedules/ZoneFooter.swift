@@ -88,7 +88,7 @@ extension ZoneFooter {
         let start = try scanner.rule()
         try scanner.comma()
         let end = try scanner.rule()
-        guard scanner.isAtEnd else { throw ZoneError(message: "the footer goes on after its rule") }
+        guard scanner.isAtEnd else { throw ZoneError(message: "the footer has text after its rule") }
         self.daylight = Daylight(offset: offset, start: start, end: end)
     }
 }

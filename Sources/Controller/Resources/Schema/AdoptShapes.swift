@@ -6,32 +6,35 @@ extension AdoptSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "endpoints", &self.endpoints, .list(of: .endpoint),
-            "Client URLs of members of the running cluster; one is enough to find the others.", .required)
+            "Client URLs of the running cluster. One is enough to find the other members.", .required)
         list.field(
             "clusterID", &self.clusterID, .clusterID,
-            "The id of the running cluster, hexadecimal: approves that it is taken over. Until then it is only looked at.")
-        list.field("client", &self.client, .object, "What to show its members, where they ask for a certificate.")
+            "The ID of the running cluster, in hexadecimal. Setting it approves the adoption; until then the "
+                + "cluster is only inspected.")
+        list.field("client", &self.client, .object, "The client certificate for its members, if they require one.")
         list.field(
             "authority", &self.authority, .object,
-            "The certificate and key of its authority: it issues the new members' certificates.")
+            "The certificate and key of its CA, which issues the new members' certificates.")
         list.rule(
-            "authority", message: self.authority?.caFile != nil ? "it is the authority itself: remove its caFile" : nil)
-        list.field("passwordFile", &self.passwordFile, .path, "A file with the password of its user root.")
+            "authority", message: self.authority?.caFile != nil ? "is the CA itself: remove its caFile" : nil)
+        list.field("passwordFile", &self.passwordFile, .path, "A file with its root password.")
         self.secrets(&list)
-        list.field("inPlace", &self.inPlace, .bool, "While true, its processes and their data stay where they are.")
-        list.rule("endpoints", message: self.endpoints.isEmpty ? "name at least one client URL of the running cluster" : nil)
+        list.field(
+            "inPlace", &self.inPlace, .bool,
+            "Keep the existing processes and their data in place, instead of replacing the members.")
+        list.rule("endpoints", message: self.endpoints.isEmpty ? "give at least one client URL of the running cluster" : nil)
     }
 
     private mutating func secrets(_ list: inout Fields) {
         list.field(
             "clientSecret", &self.clientSecret, .object,
-            "On Kubernetes, in place of client: a Secret with tls.crt, tls.key and ca.crt.")
+            "On Kubernetes, instead of client: a Secret with tls.crt, tls.key and ca.crt.")
         list.field(
             "authoritySecret", &self.authoritySecret, .object,
-            "On Kubernetes, in place of authority: a Secret with tls.crt and tls.key.")
+            "On Kubernetes, instead of authority: a Secret with tls.crt and tls.key.")
         list.field(
             "passwordSecret", &self.passwordSecret, .object,
-            "On Kubernetes, in place of passwordFile: a Secret with the password.")
+            "On Kubernetes, instead of passwordFile: a Secret with the password.")
         let pairs = [
             ("client", self.client != nil, "clientSecret", self.clientSecret != nil),
             ("authority", self.authority != nil, "authoritySecret", self.authoritySecret != nil),
@@ -79,7 +82,7 @@ extension Format where Value == String {
                     (0x30...0x39).contains($0) || (0x61...0x66).contains($0)
                 }
             return isNumber && UInt64(text, radix: 16) ?? 0 != 0
-                ? nil : "must be a cluster's id as etcd prints it: 1 to 16 digits, 0 to 9 and a to f"
+                ? nil : "must be a cluster ID as etcd prints it: 1 to 16 hexadecimal digits in lower case"
         }
     }
 }

@@ -4,10 +4,10 @@ extension AuthSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "rootPasswordFile", &self.rootPasswordFile, .path,
-            "A file of the controller's machine with the password of etcd's user root. When it changes, the password does.")
+            "A file on the controller's host with the root password. Changing the file changes the password.")
         list.field(
             "rootPasswordSecret", &self.rootPasswordSecret, .object,
-            "On Kubernetes, in place of a file: a Secret in the cluster's namespace.")
+            "On Kubernetes, instead of a file: a Secret in the cluster's namespace.")
         list.rule(
             "rootPasswordFile", "rootPasswordSecret",
             message: (self.rootPasswordFile == nil) == (self.rootPasswordSecret == nil)
@@ -19,7 +19,7 @@ extension SecretKeySpec: Fielded {
     package static var blank: SecretKeySpec { SecretKeySpec(name: "") }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("name", &self.name, .text, "The name of that Secret.", .required)
-        list.field("key", &self.key, .text, "Which of its keys has the password.")
+        list.field("name", &self.name, .text, "The name of the Secret.", .required)
+        list.field("key", &self.key, .text, "The key in the Secret that holds the password.")
     }
 }

@@ -7,56 +7,58 @@ extension EtcdClusterSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "replicas", &self.replicas, .integer(1...9),
-            "How many members the cluster is to have; an odd number tolerates the most failures.")
+            "The number of members. An odd number gives the best fault tolerance.")
         list.warning("replicas", message: self.replicas % 2 == 0 ? evenReplicas(self.replicas) : nil)
-        list.field("engine", &self.engine, .object, "The programs that members run.")
+        list.field("engine", &self.engine, .object, "The etcd implementation that members run.")
         list.field(
             "runtime", &self.runtime, .object,
-            "Where members run: in pods, on machines with agents, or as processes of the controller's machine.")
-        list.field("storage", &self.storage, .object, "How much data each member may store.")
-        list.field("options", &self.options, .object, "Options of etcd itself; each is applied by a rolling restart.")
+            "Where members run: in pods, on hosts with agents, or as processes on the controller's host.")
+        list.field("storage", &self.storage, .object, "Storage limits of each member.")
+        list.field("options", &self.options, .object, "etcd options. A change causes a rolling restart.")
         list.field(
-            "tls", &self.tls, .object, "TLS for clients and between members; {} has the controller issue the certificates.")
+            "tls", &self.tls, .object, "TLS for clients and peers. With {}, the controller issues the certificates.")
         list.field(
             "auth", &self.auth, .object,
-            "When given, etcd requires every client to log in, and the controller logs in as root; otherwise users are up to "
-                + "you."
+            "Enables etcd's authentication, and has the controller authenticate as root. Without it, you manage "
+                + "users yourself."
         )
         list.field(
-            "backup", &self.backup, .object, "When snapshots are taken, and where they are kept; none are taken when left out.")
-        list.field("maintenance", &self.maintenance, .object, "When old revisions are given up, and freed space is returned.")
-        list.field("recovery", &self.recovery, .object, "What is done when members or the quorum are lost.")
+            "backup", &self.backup, .object,
+            "The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.")
+        list.field("maintenance", &self.maintenance, .object, "Compaction and defragmentation.")
+        list.field("recovery", &self.recovery, .object, "What to do when a member or quorum is lost.")
         list.field(
             "bootstrap", &self.bootstrap, .object,
-            "What the cluster begins with: a snapshot, when it is first created, or a running cluster.")
-        list.field("paused", &self.paused, .bool, "While true, the controller watches and changes nothing.")
+            "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt.")
+        list.field("paused", &self.paused, .bool, "While true, the controller observes the cluster and changes nothing.")
         list.field(
             "deletionPolicy", &self.deletionPolicy, .choice,
-            "What becomes of the members' data when the cluster is deleted: Retain keeps it, and SnapshotThenDelete takes a "
-                + "last snapshot.")
+            "What happens to the members' data when the cluster is deleted. Retain keeps it, and "
+                + "SnapshotThenDelete takes a final snapshot first.")
         list.rule(
             "runtime", "tls",
             message: self.runtime.hosts != nil && self.tls == nil
-                ? "members on several machines need TLS: add tls: {} to the spec" : nil)
+                ? "members on several hosts require TLS: add tls: {} to the spec" : nil)
         list.warning(
             "runtime", "tls",
             message: self.runtime.kubernetes != nil && self.tls == nil
-                ? "every pod that reaches the members can read and write their keys: add tls: {} to the spec" : nil)
+                ? "any pod that can reach the members can read and write their keys: add tls: {} to the spec" : nil)
         list.warning(
             "auth", "tls",
             message: self.auth != nil && self.tls == nil
-                ? "passwords travel in clear text: add tls: {} to the spec" : nil)
+                ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
         list.rule("auth", "runtime", message: self.misplacedPassword)
         list.rule("bootstrap", "runtime", message: self.misplacedFiles)
         list.warning("runtime", "storage", message: self.smallClaim)
         list.warning(
             "backup", "runtime",
             message: self.runtime.kubernetes != nil && self.backup.map { !$0.store.isInBucket } ?? false
-                ? "a controller that runs in a pod loses its directories with it: keep snapshots in a bucket, store.s3" : nil)
+                ? "a directory is lost with the operator's pod, unless it is on a persistent volume: prefer a "
+                    + "bucket, store.s3" : nil)
         list.warning(
             "recovery",
             message: self.recovery.quorumLossMode == .automatic && self.backup == nil
-                ? "quorumLoss.mode is Automatic, and without spec.backup there is nothing to recover from" : nil)
+                ? "quorumLoss.mode is Automatic, but without spec.backup there is nothing to restore from" : nil)
     }
 }
 
@@ -64,7 +66,7 @@ extension EtcdClusterSpec {
     /// Who makes a cluster on Kubernetes has no right to the operator's files, and would see what is in them as a password.
     fileprivate var misplacedPassword: String? {
         guard self.runtime.kubernetes != nil, self.auth?.rootPasswordFile != nil else { return nil }
-        return "on Kubernetes the password is in a Secret of the cluster's namespace: rootPasswordSecret: {name: ...}"
+        return "on Kubernetes, put the password in a Secret in the cluster's namespace: rootPasswordSecret: {name: ...}"
     }
 
     /// The same holds for what an adopted cluster is shown: whoever names its endpoints would receive it.
@@ -72,21 +74,21 @@ extension EtcdClusterSpec {
         guard self.runtime.kubernetes != nil, let adopt = self.bootstrap?.adopt else { return nil }
         guard adopt.client != nil || adopt.authority != nil || adopt.passwordFile != nil else { return nil }
         return
-            "on Kubernetes a spec cannot name the operator's files: in bootstrap.adopt give clientSecret, authoritySecret and "
-            + "passwordSecret in place of client, authority and passwordFile"
+            "on Kubernetes, a spec cannot name the operator's files: in bootstrap.adopt, use clientSecret, "
+            + "authoritySecret and passwordSecret instead of client, authority and passwordFile"
     }
 
     /// Defragmentation writes the database anew beside the old one, and a disk that is full stops the member.
     fileprivate var smallClaim: String? {
         guard let size = self.runtime.kubernetes?.storage.size, size / 2 < self.storage.quota else { return nil }
         let quota = StorageSpec.text(self.storage.quota)
-        return "claims of \(StorageSpec.text(size)) are soon full: a database of \(quota), which storage.quota allows, needs "
-            + "twice that, and its log some more"
+        return "PVCs of \(StorageSpec.text(size)) are too small: storage.quota allows a database of \(quota), which "
+            + "needs twice that, plus space for the WAL"
     }
 }
 
 private func evenReplicas(_ count: Int) -> String {
-    "an even number of members tolerates no more failures than \(count - 1) do"
+    "an even number of members tolerates no more failures than \(count - 1)"
 }
 
 extension Engine: Fielded {
@@ -95,20 +97,21 @@ extension Engine: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "type", &self.type, .choice,
-            "Which engine members run: Native, which is quorate itself, or Etcd. When left out: \(Engine.standard.rawValue) "
-                + "for a new cluster; an existing one keeps its engine."
+            "Native, which is Quorate's own implementation, or Etcd. The default is \(Engine.standard.rawValue) "
+                + "for a new cluster; an existing cluster keeps its engine."
         )
         list.field(
             "version", &self.version, .engineVersion,
-            "The etcd API and disk level to keep: 3.4 to 3.7, or with a patch. The native engine has 3.5 to 3.7.")
+            "The etcd version: 3.4 to 3.7, optionally with a patch number. The native engine supports 3.5 to 3.7.")
         list.rule(
             "version", "type",
             message: self.type == .native && !Engine.nativeVersions.contains(self.version)
-                ? "the native engine keeps the API and disk of etcd 3.5 to 3.7: give version \"3.5\", \"3.6\", \"3.7\" or "
-                    + "none, or type: Etcd"
+                ? "the native engine supports etcd 3.5 to 3.7: set version to \"3.5\", \"3.6\" or \"3.7\", omit "
+                    + "it, or use type: Etcd"
                 : nil)
         list.field(
-            "binaryDirectory", &self.binaryDirectory, .path, "Where the engine's program is looked for first: etcd or quorate.")
+            "binaryDirectory", &self.binaryDirectory, .path,
+            "The directory to search first for the engine's binary, etcd or quorate.")
     }
 }
 
@@ -117,17 +120,19 @@ extension RuntimeSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "process", &self.process, .object, "Members are processes of the controller's machine.",
+            "process", &self.process, .object, "Run members as processes on the controller's host.",
             isOmitted: self.kubernetes != nil && self.process == ProcessRuntimeSpec())
         list.field(
-            "hosts", &self.hosts, .object, "Members are on machines that joined with quorate agent, one on each; {} for any.")
+            "hosts", &self.hosts, .object,
+            "Run members on hosts that joined with quorate agent, one on each. {} selects all hosts.")
         list.field(
-            "kubernetes", &self.kubernetes, .object, "Members are in pods, one in each; {} for all defaults.")
+            "kubernetes", &self.kubernetes, .object, "Run each member in a pod. {} uses the defaults.")
         list.rule(
             "kubernetes", "hosts",
             message: self.kubernetes != nil && self.hosts != nil
-                ? "members are either in pods or on hosts: remove hosts, or kubernetes" : nil)
-        list.field("ports", &self.ports, .object, "The members' ports; {} for 2379 and 2380, and any free ones when left out.")
+                ? "members run either in pods or on hosts: remove hosts or kubernetes" : nil)
+        list.field(
+            "ports", &self.ports, .object, "The members' ports. {} means 2379 and 2380; if omitted, free ports are chosen.")
         list.rule(
             "ports", "kubernetes",
             message: self.ports != nil && self.kubernetes != nil
@@ -140,8 +145,8 @@ extension MemberPorts: Fielded {
 
     mutating func fields(_ list: inout Fields) {
         let further = "each further member on the same host adds \(Self.step)."
-        list.field("client", &self.client, .integer(1...64_000), "The port for clients; \(further)")
-        list.field("peer", &self.peer, .integer(1...64_000), "The port for other members; \(further)")
+        list.field("client", &self.client, .integer(1...64_000), "The client port; \(further)")
+        list.field("peer", &self.peer, .integer(1...64_000), "The peer port; \(further)")
         list.rule(
             "peer", "client",
             message: (self.peer - self.client).isMultiple(of: Self.step)
@@ -153,11 +158,10 @@ extension HostsSpec: Fielded {
     package static var blank: HostsSpec { HostsSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("names", &self.names, .list(of: .text), "Which machines; all that joined when left out.")
+        list.field("names", &self.names, .list(of: .text), "The names of the hosts to use. The default is all joined hosts.")
         list.field(
             "spreadBy", &self.spreadBy, .text,
-            "The label of machines whose values members are spread over, so that no zone has "
-                + "a majority where that can be avoided.")
+            "The host label to spread members over, so that no zone has a majority if that can be avoided.")
     }
 }
 
@@ -167,7 +171,7 @@ extension ProcessRuntimeSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("host", &self.host, .host, "The address that members listen on and advertise.")
         list.field(
-            "dataDirectory", &self.dataDirectory, .path, "Where members keep their data; ./data/NAME when left out.")
+            "dataDirectory", &self.dataDirectory, .path, "The directory for the members' data. The default is ./data/NAME.")
     }
 }
 
@@ -175,7 +179,7 @@ extension StorageSpec: Fielded {
     package static var blank: StorageSpec { StorageSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("quota", &self.quota, .quantity(1...Int64.max), "Largest size of a member's database.")
+        list.field("quota", &self.quota, .quantity(1...Int64.max), "The maximum size of a member's database.")
         // What was stored before this was checked still opens.
         let isNew = list.reading.origin == .file
         list.rule("quota", message: isNew ? self.refusal : nil)
@@ -184,7 +188,8 @@ extension StorageSpec: Fielded {
         list.warning(
             "quota",
             message: self.refusal == nil && self.quota < Self.leastSensible
-                ? "is soon full, and the cluster read-only: give at least \(Self.text(Self.leastSensible))"
+                ? "is too small, and would soon make the cluster read-only: use at least "
+                    + "\(Self.text(Self.leastSensible))"
                 : nil)
     }
 }
@@ -195,10 +200,10 @@ extension EtcdOptions: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "heartbeatInterval", &self.heartbeatInterval, .duration(.milliseconds(1)...(.seconds(10)), wholeMilliseconds: true),
-            "How often the leader tells its followers that it is there.")
+            "How often the leader sends heartbeats.")
         list.field(
             "electionTimeout", &self.electionTimeout, .duration(.milliseconds(5)...(.seconds(50)), wholeMilliseconds: true),
-            "How long a follower waits for the leader before it stands for election.")
+            "How long a follower waits for a heartbeat before it starts an election.")
         let least = self.heartbeatInterval * 5
         list.rule(
             "electionTimeout", "heartbeatInterval",
@@ -206,21 +211,23 @@ extension EtcdOptions: Fielded {
                 ? "electionTimeout must be at least 5 times heartbeatInterval, \(least.text)" : nil)
         list.field(
             "snapshotCount", &self.snapshotCount, .integer(1...1_000_000_000),
-            "Applied log entries after which etcd writes a snapshot of its own.")
+            "The number of applied entries after which a member takes a Raft snapshot.")
         list.field(
-            "maxRequestBytes", &self.maxRequestBytes, .quantity(1024...50 << 20), "The largest request; 1536Ki when left out.")
+            "maxRequestBytes", &self.maxRequestBytes, .quantity(1024...50 << 20),
+            "The maximum size of a request. The default is 1536Ki.")
         list.field(
-            "maxTxnOps", &self.maxTxnOps, .integer(1...1_000_000), "The most operations in a transaction; 128 when left out.")
+            "maxTxnOps", &self.maxTxnOps, .integer(1...1_000_000),
+            "The maximum number of operations in a transaction. The default is 128.")
         list.field(
             "watchProgressNotifyInterval", &self.watchProgressNotifyInterval,
             .duration(.milliseconds(100)...(.seconds(86_400)), wholeMilliseconds: true),
-            "How often idle watches get a progress notification, if they ask for it; 10m when left out.")
+            "How often idle watches get a progress notification, if they ask for it. The default is 10m.")
         let flag = Format<String>.text { text in
             guard let argument = ExtraArgument(text) else { return "must be one flag, as --name or --name=value" }
             return argument.refusal
         }
         list.field(
-            "extraArgs", &self.extraArgs, .list(of: flag), "Further flags of etcd, each as --name or --name=value.",
+            "extraArgs", &self.extraArgs, .list(of: flag), "Additional etcd flags, each as --name or --name=value.",
             isOmitted: self.extraArgs.isEmpty)
     }
 }
@@ -229,7 +236,7 @@ extension BackupSpec: Fielded {
     package static var blank: BackupSpec { BackupSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("store", &self.store, .object, "Where snapshots are kept.")
+        list.field("store", &self.store, .object, "The backup store.")
         list.field(
             "supersedes", &self.supersedes, .text,
             "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take "
@@ -238,12 +245,14 @@ extension BackupSpec: Fielded {
             "sharedWith", &self.sharedWith, .list(of: .objectName),
             "On Kubernetes, other namespaces that may restore these backups.", isOmitted: self.sharedWith.isEmpty)
         list.field(
-            "schedule", &self.schedule, .cron, "When snapshots are taken: cron, five fields; on demand only when left out.")
-        list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
+            "schedule", &self.schedule, .cron,
+            "The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.")
+        list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
-        list.field("archive", &self.archive, .object, "When given, the log is archived as it grows.")
-        list.field("verification", &self.verification, .object, "When given, snapshots are proven by restoring them.")
-        list.field("retention", &self.retention, .object, "Which snapshots are kept. The last good one always is.")
+        list.field("archive", &self.archive, .object, "Enables the WAL archive, for point-in-time recovery.")
+        list.field(
+            "verification", &self.verification, .object, "Enables scheduled verification of snapshots, by restoring them.")
+        list.field("retention", &self.retention, .object, "Which snapshots are kept. The last intact one is always kept.")
         let isScheduled = self.schedule != nil || self.verification != nil
         list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)
     }
@@ -255,7 +264,7 @@ extension ArchiveSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "maxLag", &self.maxLag, .duration(.milliseconds(500)...(.seconds(3600)), wholeMilliseconds: true),
-            "How far the archive may lag behind the cluster before a condition reports it.")
+            "How far the WAL archive may lag behind the cluster before a condition reports it.")
     }
 }
 
@@ -264,12 +273,12 @@ extension BackupStoreSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "directory", &self.directory, .object, "A directory of the controller's machine; ./backups/NAME when left out.")
-        list.field("s3", &self.s3, .object, "A bucket that speaks S3, in place of a directory.")
+            "directory", &self.directory, .object, "A directory on the controller's host. The default is ./backups/NAME.")
+        list.field("s3", &self.s3, .object, "An S3-compatible bucket, instead of a directory.")
         list.rule(
             "s3", "directory",
             message: self.s3 != nil && self.directory != nil
-                ? "snapshots are kept in one place: remove directory, or s3" : nil)
+                ? "a cluster has one backup store: remove directory or s3" : nil)
     }
 }
 
@@ -277,7 +286,9 @@ extension DirectoryStoreSpec: Fielded {
     package static var blank: DirectoryStoreSpec { DirectoryStoreSpec(path: "") }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("path", &self.path, .path, "The directory. A relative path starts where the controller did.", .required)
+        list.field(
+            "path", &self.path, .path, "The directory. A relative path is resolved against the controller's working directory.",
+            .required)
     }
 }
 
@@ -285,22 +296,22 @@ extension Retention: Fielded {
     static var blank: Retention { Retention() }
 
     mutating func fields(_ list: inout Fields) {
-        list.field("keepLast", &self.keepLast, .integer(1...100_000), "How many of the newest snapshots are kept.")
+        list.field("keepLast", &self.keepLast, .integer(1...100_000), "The number of newest snapshots to keep.")
         list.field(
             "hourly", &self.hourly, .integer(0...100_000),
-            "For how many hours the newest snapshot of each is kept; hours without one do not count.")
+            "Keep the newest snapshot of this many hours. Hours without a snapshot do not count.")
         list.field(
             "daily", &self.daily, .integer(0...100_000),
-            "For how many days the newest snapshot of each is kept; days without one do not count.")
+            "Keep the newest snapshot of this many days. Days without a snapshot do not count.")
         list.field(
             "weekly", &self.weekly, .integer(0...100_000),
-            "For how many ISO weeks the newest snapshot of each is kept; weeks without one do not count.")
+            "Keep the newest snapshot of this many ISO weeks. Weeks without a snapshot do not count.")
         list.field(
             "monthly", &self.monthly, .integer(0...100_000),
-            "For how many months the newest snapshot of each is kept; months without one do not count.")
+            "Keep the newest snapshot of this many months. Months without a snapshot do not count.")
         list.field(
             "yearly", &self.yearly, .integer(0...100_000),
-            "For how many years the newest snapshot of each is kept; years without one do not count.")
+            "Keep the newest snapshot of this many years. Years without a snapshot do not count.")
     }
 }
 
@@ -308,23 +319,23 @@ extension RecoverySpec: Fielded {
     package static var blank: RecoverySpec { RecoverySpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.group("quorumLoss", "What is done when more members are lost for good than the cluster tolerates.") { list in
+        list.group("quorumLoss", "What to do when more members are permanently lost than the cluster tolerates.") { list in
             list.field(
                 "mode", &self.quorumLossMode, .choice,
-                "Manual leaves it alone, Approve plans a restore and waits for a person, Automatic carries it out.")
+                "Manual does nothing, Approve plans a restore and waits for approval, and Automatic restores the cluster.")
             list.field(
                 "waitFor", &self.quorumLossWaitFor, .duration(.seconds(1)...longest),
-                "How long the quorum must have been lost before recovery is planned.")
+                "How long quorum must be lost before a recovery is planned.")
         }
-        list.group("memberLoss", "What is done when a single member is lost.") { list in
+        list.group("memberLoss", "What to do when a single member is lost.") { list in
             list.field(
                 "replaceAfter", &self.memberLossReplaceAfter, .duration(.seconds(1)...longest),
-                "How long a member must have been dead before it is replaced.")
+                "How long a member must be down before it is replaced.")
         }
         list.field(
             "keepRemoved", &self.keepRemoved, .days(.seconds(3600)...longest),
-            "How long data that was moved aside stays in removed/; for ever when left out. What the last restore moved aside "
-                + "always stays.")
+            "How long to keep data that was moved aside to removed/. The default is forever. What the last restore "
+                + "moved aside is always kept.")
     }
 }
 
@@ -335,13 +346,14 @@ extension BootstrapSpec: Fielded {
     package static var blank: BootstrapSpec { BootstrapSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("restore", &self.restore, .object, "The snapshot whose data the cluster begins with.")
+        list.field("restore", &self.restore, .object, "The backup that the cluster is created from.")
         list.field(
-            "adopt", &self.adopt, .object, "A running etcd cluster whose members are replaced one by one, without downtime.")
+            "adopt", &self.adopt, .object,
+            "A running etcd cluster to adopt, by replacing its members one at a time without downtime.")
         list.rule(
             "adopt", "restore",
             message: self.adopt != nil && self.restore != nil
-                ? "a cluster begins either with a snapshot or with a running cluster: remove restore, or adopt" : nil)
+                ? "a cluster starts either from a backup or from a running cluster: remove restore or adopt" : nil)
     }
 }
 
@@ -351,12 +363,14 @@ extension RestoreSource: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "from", &self.from, .source,
-            "A snapshot, or a whole backup store with its WAL archive: a path, or a URI with file:/// or s3://. "
-                + "When left out, the cluster's own backup store.")
-        list.field("target", &self.target, .target, "The moment to bring back: one of its fields; latest when left out.")
+            "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default "
+                + "is the cluster's own backup store.")
+        list.field(
+            "target", &self.target, .target, "The point in time to restore. Set one of its fields; the default is latest.")
         list.field(
             "allowDamagedLog", &self.allowsDamagedLog, .bool,
-            "Restore up to damage in a WAL or a gap in the WAL archive, and lose what follows. Otherwise that is refused.",
+            "Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a "
+                + "restore is refused.",
             isOmitted: !self.allowsDamagedLog)
     }
 }
@@ -399,15 +413,15 @@ private struct TargetFields: Fielded {
     }
 
     mutating func fields(_ list: inout Fields) {
-        list.field("latest", &self.latest, .bool, "All of the snapshot; of a lost cluster, all that is left.")
+        list.field("latest", &self.latest, .bool, "The whole snapshot, or everything that remains of a lost cluster.")
         list.field("revision", &self.revision, .integer(1...Int64.max), "Everything up to and including this revision.")
         list.field(
-            "time", &self.time, .timestamp, "The last transaction proven to be at this time or before, never one after.")
+            "time", &self.time, .timestamp, "The last transaction known to have been written at or before this time.")
         list.field(
             "beforeDelete", &self.beforeDelete, .text { $0.isEmpty ? "is not a key" : nil },
-            "Everything before this key was deleted last; bytes that are not printable as \\xNN.")
-        list.unsupported("marker", instead: "name a revision, a time, or beforeDelete")
-        list.rule("latest", message: self.latest == false ? "must be true; for another moment name that instead" : nil)
+            "Everything before the last deletion of this key. Write unprintable bytes as \\xNN.")
+        list.unsupported("marker", instead: "give a revision, a time or beforeDelete")
+        list.rule("latest", message: self.latest == false ? "must be true; for another target, set that field instead" : nil)
         let isNone = list.isEmpty
         list.rule(
             "latest", "revision", "time", "beforeDelete",

@@ -6,37 +6,38 @@ extension EtcdClusterStatus: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "observedGeneration", &self.observedGeneration, .integer,
-            "When it equals metadata.generation, every field below describes that spec.")
+            "The generation of the spec that this status describes.")
         list.field(
             "phase", &self.phase, .choice(unknown: .pending),
             "Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused or Deleting.")
-        list.field("clusterID", &self.clusterID, .text, "The id that etcd gave the cluster, hexadecimal.")
-        list.field("token", &self.token, .text, "The initial cluster token of this incarnation.")
-        list.field("leader", &self.leader, .text, "The name of the member that leads.")
-        list.field("readyReplicas", &self.readyReplicas, .integer, "How many members vote and serve.")
-        list.field("selector", &self.selector, .text, "Which pods are members; left out where they are not in pods.")
-        list.field("revision", &self.revision, .integer, "The highest revision of the store that was seen.")
-        list.field("members", &self.members, .list(of: .object), "Each member, as it was last seen.")
+        list.field("clusterID", &self.clusterID, .text, "The etcd cluster ID, in hexadecimal.")
+        list.field("token", &self.token, .text, "The current initial cluster token.")
+        list.field("leader", &self.leader, .text, "The name of the leader.")
+        list.field("readyReplicas", &self.readyReplicas, .integer, "The number of healthy voting members.")
+        list.field(
+            "selector", &self.selector, .text, "The label selector of the members' pods. Absent if members do not run in pods.")
+        list.field("revision", &self.revision, .integer, "The highest revision observed.")
+        list.field("members", &self.members, .list(of: .object), "Each member, as last observed.")
         list.field(
             "lastMemberNumber", &self.lastMemberNumber, .integer,
-            "The highest number in the name of a member in a pod; no number is used twice.",
+            "The highest ordinal in the name of a member in a pod. Ordinals are never reused.",
             isOmitted: self.lastMemberNumber == 0)
-        list.field("backup", &self.backup, .object, "Snapshots and the archive of the log.")
-        list.field("maintenance", &self.maintenance, .object, "What was compacted and defragmented.")
-        list.field("tls", &self.tls, .object, "Certificates and when they expire; left out where there are none.")
-        list.field("operation", &self.operation, .object, "The one change in flight.")
+        list.field("backup", &self.backup, .object, "Snapshots and the WAL archive.")
+        list.field("maintenance", &self.maintenance, .object, "The last compaction and defragmentation.")
+        list.field("tls", &self.tls, .object, "Certificates and their expiry. Absent without TLS.")
+        list.field("operation", &self.operation, .object, "The operation in progress.")
         list.field(
             "jobs", &self.jobs, .list(of: .object), "The background jobs that are running or about to start.",
             isOmitted: self.jobs.isEmpty)
         list.field(
             "alarms", &self.alarms, .list(of: .choice), "The alarms that etcd has raised: NOSPACE or CORRUPT.",
             isOmitted: self.alarms.isEmpty)
-        list.field("restart", &self.restart, .object, "How far the last order to restart members has come.")
-        list.field("lastRestore", &self.lastRestore, .object, "The last restore; left out where there was none.")
+        list.field("restart", &self.restart, .object, "The progress of the last restart request.")
+        list.field("lastRestore", &self.lastRestore, .object, "The last restore, if any.")
         list.field(
-            "adoption", &self.adoption, .object, "How a running cluster was taken over; left out where none was.")
-        list.field("blocked", &self.blocked, .list(of: .object), "What is not done although it is due, and why.")
-        list.field("conditions", &self.conditions, .list(of: .object), "The verdict on each aspect of the cluster.")
+            "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
+        list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
+        list.field("conditions", &self.conditions, .list(of: .object), "The cluster's conditions.")
     }
 }
 
@@ -44,33 +45,33 @@ extension MemberStatus: Fielded {
     package static var blank: MemberStatus { MemberStatus(name: "") }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("name", &self.name, .text, "The member's name in etcd: the cluster's, and a number.", .required)
-        list.field("id", &self.id, .text, "The member's id in etcd, hexadecimal; empty until known.")
-        list.field("role", &self.role, .text, "Leader, Follower, Learner, or empty when unknown.")
+        list.field("name", &self.name, .text, "The member's name in etcd: the cluster's name and an ordinal.", .required)
+        list.field("id", &self.id, .text, "The member's etcd ID, in hexadecimal. Empty until it is known.")
+        list.field("role", &self.role, .text, "Leader, Follower or Learner. Empty if unknown.")
         list.field("state", &self.state, .choice(unknown: .unhealthy), "Starting, Ready, Learner, Unhealthy or Removing.")
-        list.field("endpoint", &self.endpoint, .text, "The URL at which clients reach the member.")
-        list.field("peerURL", &self.peerURL, .text, "The URL at which other members reach it.")
-        list.field("host", &self.host, .text, "The machine or node that the member is on.", isOmitted: self.host.isEmpty)
-        list.field("pid", &self.pid, .integer, "The number of its process; none while it does not run.")
-        list.field("dataDirectory", &self.dataDirectory, .text, "The directory that has the member's data.")
+        list.field("endpoint", &self.endpoint, .text, "The member's client URL.")
+        list.field("peerURL", &self.peerURL, .text, "The member's peer URL.")
+        list.field("host", &self.host, .text, "The host or node that the member runs on.", isOmitted: self.host.isEmpty)
+        list.field("pid", &self.pid, .integer, "Its process ID. Absent while it is not running.")
+        list.field("dataDirectory", &self.dataDirectory, .text, "The member's data directory.")
         list.field(
-            "engine", &self.engine, .text, "Native or Etcd, by its process; none until known.", isOmitted: self.engine.isEmpty)
-        list.field("version", &self.version, .text, "The release of etcd that it reports.")
+            "engine", &self.engine, .text, "Native or Etcd. Absent until it is known.", isOmitted: self.engine.isEmpty)
+        list.field("version", &self.version, .text, "The etcd version that it reports.")
         list.field(
-            "runsOldProgram", &self.runsOldProgram, .bool, "Whether its program was replaced since it started.",
+            "runsOldProgram", &self.runsOldProgram, .bool, "Whether its binary was replaced after it started.",
             isOmitted: !self.runsOldProgram)
         list.field("dbSize", &self.dbSize, .integer, "The size of the database file, in bytes.")
-        list.field("dbSizeInUse", &self.dbSizeInUse, .integer, "Bytes of it that hold data; defragmentation frees the others.")
-        list.field("raftTerm", &self.raftTerm, .integer, "The term of raft that it is in.")
-        list.field("raftIndex", &self.raftIndex, .integer, "The newest entry of its log.")
+        list.field("dbSizeInUse", &self.dbSizeInUse, .integer, "The bytes in use. Defragmentation frees the rest.")
+        list.field("raftTerm", &self.raftTerm, .integer, "Its Raft term.")
+        list.field("raftIndex", &self.raftIndex, .integer, "The index of its last Raft entry.")
         list.field(
-            "unreachable", &self.isUnreachable, .bool, "Whether its host or pod does not respond.",
+            "unreachable", &self.isUnreachable, .bool, "Whether its host or pod is unreachable.",
             isOmitted: !self.isUnreachable)
         list.field(
             "dataDiffers", &self.hasDifferentData, .bool, "Whether its data differs from that of a majority of the members.",
             isOmitted: !self.hasDifferentData)
-        list.field("unhealthySince", &self.unhealthySince, .timestamp, "Since when it has not been healthy.")
-        list.field("errors", &self.errors, .list(of: .text), "What the member says is wrong.")
+        list.field("unhealthySince", &self.unhealthySince, .timestamp, "When it became unhealthy.")
+        list.field("errors", &self.errors, .list(of: .text), "The errors that the member reports.")
     }
 }
 
@@ -78,19 +79,19 @@ extension BackupStatus: Fielded {
     package static var blank: BackupStatus { BackupStatus() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("lastSnapshot", &self.lastSnapshot, .object, "The newest whole snapshot.")
-        list.field("oldestSnapshot", &self.oldestSnapshot, .timestamp, "When the oldest whole snapshot was taken.")
-        list.field("lastVerified", &self.lastVerified, .timestamp, "When a snapshot was last read whole and found good.")
+        list.field("lastSnapshot", &self.lastSnapshot, .object, "The newest complete snapshot.")
+        list.field("oldestSnapshot", &self.oldestSnapshot, .timestamp, "When the oldest complete snapshot was taken.")
+        list.field("lastVerified", &self.lastVerified, .timestamp, "When a snapshot was last verified successfully.")
         list.field(
             "lastScheduledTime", &self.lastScheduledTime, .timestamp,
-            "The latest scheduled time for which a snapshot was taken or given up.")
+            "The latest scheduled time for which a snapshot was taken or abandoned.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next snapshot is due.")
-        list.field("missedRuns", &self.missedRuns, .integer, "Scheduled times that passed with no snapshot.")
-        list.field("lastFailure", &self.lastFailure, .text, "Why the last failed snapshot failed.")
+        list.field("missedRuns", &self.missedRuns, .integer, "The number of scheduled snapshots that were missed.")
+        list.field("lastFailure", &self.lastFailure, .text, "The error of the last failed snapshot.")
         list.field("failedSnapshots", &self.failedSnapshots, .integer, "Snapshots that could not be taken.")
-        list.field("recoveryWindow", &self.recoveryWindow, .object, "Any point in it can be restored.")
-        list.field("archiveLag", &self.archiveLag, .object, "What the archive of the log lacks.")
-        list.field("verification", &self.verification, .object, "Which snapshots were proven, and how.")
+        list.field("recoveryWindow", &self.recoveryWindow, .object, "The period that point-in-time recovery covers.")
+        list.field("archiveLag", &self.archiveLag, .object, "How far the WAL archive is behind.")
+        list.field("verification", &self.verification, .object, "Which snapshots were verified, and how.")
     }
 }
 
@@ -100,8 +101,8 @@ extension RecoveryWindow: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("earliest", &self.earliest, .timestamp, "The first moment that can be restored.", .required)
-        list.field("latest", &self.latest, .timestamp, "The last moment that can be restored.", .required)
+        list.field("earliest", &self.earliest, .timestamp, "The earliest point in time that can be restored.", .required)
+        list.field("latest", &self.latest, .timestamp, "The latest point in time that can be restored.", .required)
     }
 }
 
@@ -109,8 +110,8 @@ extension ArchiveLag: Fielded {
     package static var blank: ArchiveLag { ArchiveLag(revisions: 0, seconds: 0) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("revisions", &self.revisions, .integer, "Entries of the log that are not archived yet.", .required)
-        list.field("seconds", &self.seconds, .integer, "How long ago the archive was last complete.", .required)
+        list.field("revisions", &self.revisions, .integer, "The number of WAL entries that are not archived yet.", .required)
+        list.field("seconds", &self.seconds, .integer, "How long ago the WAL archive was last up to date.", .required)
     }
 }
 
@@ -122,14 +123,14 @@ extension SnapshotArtifact: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("revision", &self.revision, .integer, "The store revision it holds.")
+        list.field("revision", &self.revision, .integer, "The revision that it holds.")
         list.field("uri", &self.uri, .text, "The URI of the snapshot's file.", .required)
         list.field("sizeBytes", &self.sizeBytes, .integer, "The size of its file, in bytes.")
-        list.field("sha256", &self.sha256, .text, "The SHA-256 of the database image, hexadecimal.")
+        list.field("sha256", &self.sha256, .text, "The SHA-256 of the database image, in hexadecimal.")
         list.field("takenAt", &self.takenAt, .timestamp, "When the snapshot was taken.", .required)
-        list.field("raftIndex", &self.raftIndex, .integer, "The last entry of the log that it holds.")
-        list.field("raftTerm", &self.raftTerm, .integer, "The raft term of that entry.")
-        list.field("clusterID", &self.clusterID, .text, "The id of the cluster that it belongs to, hexadecimal.")
+        list.field("raftIndex", &self.raftIndex, .integer, "The index of the last Raft entry that it holds.")
+        list.field("raftTerm", &self.raftTerm, .integer, "The Raft term of that entry.")
+        list.field("clusterID", &self.clusterID, .text, "The ID of the cluster that it belongs to, in hexadecimal.")
         list.field("member", &self.member, .text, "The member it was read from.")
     }
 }
@@ -138,10 +139,10 @@ extension MaintenanceStatus: Fielded {
     package static var blank: MaintenanceStatus { MaintenanceStatus() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("lastCompactedRevision", &self.lastCompactedRevision, .integer, "Revisions before this one are gone.")
-        list.field("lastCompactionTime", &self.lastCompactionTime, .timestamp, "When revisions were last given up.")
+        list.field("lastCompactedRevision", &self.lastCompactedRevision, .integer, "The revision of the last compaction.")
+        list.field("lastCompactionTime", &self.lastCompactionTime, .timestamp, "When the last compaction ran.")
         list.field(
-            "defragmentationCycle", &self.defragmentationCycle, .timestamp, "When the last round of defragmentation began.")
+            "defragmentationCycle", &self.defragmentationCycle, .timestamp, "When the last round of defragmentation started.")
         list.field(
             "lastDefragmentation", &self.lastDefragmentation, .map(of: .timestamp), "When each member was last defragmented.")
     }
@@ -154,12 +155,12 @@ extension OperationStatus: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         // A type that this program does not know is an error: a change in flight must not be taken for another.
-        list.field("type", &self.type, .choice, "What kind of change it is.", .required)
-        list.field("step", &self.step, .text, "How far the change has come.", .required)
-        list.field("startedAt", &self.startedAt, .timestamp, "When the change began.", .required)
-        list.field("intent", &self.intent, .text, "What is done and why, in a sentence.")
-        list.field("member", &self.member, .text, "The member that is changed, if it is one.")
-        list.field("details", &self.details, .map(of: .text), "What the steps need to know.")
+        list.field("type", &self.type, .choice, "The type of the operation.", .required)
+        list.field("step", &self.step, .text, "The current step.", .required)
+        list.field("startedAt", &self.startedAt, .timestamp, "When the operation started.", .required)
+        list.field("intent", &self.intent, .text, "What the operation does, and why.")
+        list.field("member", &self.member, .text, "The member that is being changed, if any.")
+        list.field("details", &self.details, .map(of: .text), "Parameters that the steps need.")
     }
 }
 
@@ -169,10 +170,10 @@ extension BlockedAction: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("action", &self.action, .text, "What would be done if it could.", .required)
-        list.field("reason", &self.reason, .text, "Why it is not done.")
-        list.field("since", &self.since, .timestamp, "Since when the action waits.", .required)
-        list.field("unblockedWhen", &self.unblockedWhen, .text, "What the action waits for.")
-        list.field("transient", &self.isTransient, .bool, "Whether the wait is expected to end without a person.")
+        list.field("action", &self.action, .text, "The blocked action.", .required)
+        list.field("reason", &self.reason, .text, "Why it is blocked.")
+        list.field("since", &self.since, .timestamp, "When it became blocked.", .required)
+        list.field("unblockedWhen", &self.unblockedWhen, .text, "What would unblock it.")
+        list.field("transient", &self.isTransient, .bool, "Whether it is expected to be unblocked without intervention.")
     }
 }

@@ -65,8 +65,8 @@ extension EtcdCluster: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "What the owner wants.", .required)
-        list.observed("status", &self.status, .object, "What the controller last saw, and what it is doing.")
+        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.observed("status", &self.status, .object, "The observed state, and what the controller is doing.")
     }
 
     public var document: Node { self.written }
@@ -80,8 +80,8 @@ extension EtcdSnapshot: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "What the owner wants.", .required)
-        list.observed("status", &self.status, .object, "What became of it.")
+        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.observed("status", &self.status, .object, "Its result.")
     }
 
     public var document: Node { self.written }
@@ -95,8 +95,8 @@ extension EtcdRestore: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "What the owner wants.", .required)
-        list.observed("status", &self.status, .object, "How far it came.")
+        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.observed("status", &self.status, .object, "The progress of the restore.")
     }
 
     public var document: Node { self.written }

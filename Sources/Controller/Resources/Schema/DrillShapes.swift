@@ -7,8 +7,8 @@ extension EtcdDrill: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "What the owner wants.", .required)
-        list.observed("status", &self.status, .object, "What came of it.")
+        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.observed("status", &self.status, .object, "The result of the latest run.")
     }
 
     public var document: Node { self.written }
@@ -21,17 +21,19 @@ extension EtcdDrillSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("clusterRef", &self.clusterRef, .label, "The name of the cluster, in the same namespace.", .required)
         list.field(
-            "steps", &self.steps, .list(of: .choice), "What happens, one after the other; quorate drill --list explains each.",
+            "steps", &self.steps, .list(of: .choice), "The scenarios, in order. quorate drill --list explains them.",
             .required)
-        list.rule("steps", message: self.steps.isEmpty ? "must name at least one: quorate drill --list explains each" : nil)
+        list.rule(
+            "steps", message: self.steps.isEmpty ? "must have at least one scenario; quorate drill --list explains them" : nil)
         list.field(
             "schedule", &self.schedule, .cron,
-            "When the drill runs, on a copy of the cluster: cron, five fields. When left out: once, by quorate drill -f FILE.")
-        list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
+            "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it "
+                + "with quorate drill -f FILE.")
+        list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
-        list.field("load", &self.load, .object, "What clients do meanwhile.")
-        list.field("objectives", &self.objectives, .object, "What each step must keep to; else the drill fails.")
+        list.field("load", &self.load, .object, "The client load during the drill.")
+        list.field("objectives", &self.objectives, .object, "The objectives that each step must meet.")
     }
 }
 
@@ -39,9 +41,9 @@ extension DrillLoad: Fielded {
     package static var blank: DrillLoad { DrillLoad() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("writes", &self.writes, .integer(1...10_000), "Writes a second, over all clients.")
-        list.field("reads", &self.reads, .integer(1...10_000), "Reads a second, over all clients.")
-        list.field("clients", &self.clients, .integer(1...256), "Clients that share the writes and reads.")
+        list.field("writes", &self.writes, .integer(1...10_000), "Writes per second, across all clients.")
+        list.field("reads", &self.reads, .integer(1...10_000), "Reads per second, across all clients.")
+        list.field("clients", &self.clients, .integer(1...256), "The number of clients.")
     }
 }
 
@@ -51,14 +53,14 @@ extension DrillObjectives: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "unavailable", &self.unavailable, .duration(.zero...longest),
-            "The longest time in which no write, or no read, is answered. When left out: 2s; but as long as recovery in "
-                + "member-loss, quorum-loss, restore and full-disk, which refuse writes until then."
+            "The longest time without a successful write or read. The default is 2s, or the recovery objective in "
+                + "member-loss, quorum-loss, restore and full-disk, which refuse writes until they recover."
         )
         list.field(
             "recovery", &self.recovery, .duration(.milliseconds(1)...longest),
-            "From the fault until all members are ready and nothing is in flight.")
+            "The time from the fault until all members are ready and no operation is in progress.")
         list.field(
-            "lostWrites", &self.lostWrites, .integer(0...Int.max), "Writes that were acknowledged and are not there afterwards."
+            "lostWrites", &self.lostWrites, .integer(0...Int.max), "The number of acknowledged writes that may be lost."
         )
     }
 }
@@ -68,12 +70,12 @@ extension EtcdDrillStatus: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("phase", &self.phase, .choice(unknown: .pending), "Pending, Running, Passed or Failed.")
-        list.field("message", &self.message, .text, "What a person should know or do.")
-        list.field("startedAt", &self.startedAt, .timestamp, "When the latest run began.")
+        list.field("message", &self.message, .text, "A description of the state, and what to do about it.")
+        list.field("startedAt", &self.startedAt, .timestamp, "When the latest run started.")
         list.field("completedAt", &self.completedAt, .timestamp, "When the latest run passed or failed.")
-        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "The latest scheduled time that was kept.")
+        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "The scheduled time of the latest run.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the drill runs next.")
-        list.field("results", &self.results, .list(of: .object), "What came of each step.")
+        list.field("results", &self.results, .list(of: .object), "The result of each step.")
         list.field("report", &self.report, .text, "The path of the HTML report.")
     }
 }
@@ -85,13 +87,13 @@ extension DrillResult: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("scenario", &self.scenario, .choice, "The step of the drill, as in spec.steps.", .required)
-        list.field("passed", &self.isPassed, .bool, "Whether it kept to the objectives.")
+        list.field("passed", &self.isPassed, .bool, "Whether it met the objectives.")
         list.field(
             "unavailable", &self.unavailable, .duration(.zero...longest),
-            "The longest time in which no write, or no read, was answered.")
+            "The longest time without a successful write or read.")
         list.field(
             "recovery", &self.recovery, .duration(.zero...longest),
-            "The time until the cluster had recovered; left out when it had not.")
-        list.field("lostWrites", &self.lostWrites, .integer, "Acknowledged writes that were not there afterwards.")
+            "The time until the cluster recovered. Absent if it did not.")
+        list.field("lostWrites", &self.lostWrites, .integer, "The number of acknowledged writes that were lost.")
     }
 }

@@ -7,8 +7,8 @@ extension EtcdHost: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "What the owner wants.", .required)
-        list.observed("status", &self.status, .object, "How the machine is.")
+        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.observed("status", &self.status, .object, "The observed state of the host.")
     }
 
     public var document: Node { self.written }
@@ -20,9 +20,9 @@ extension EtcdHostSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "address", &self.address, .text, "Where its agent listens, HOST:PORT. Written when the machine joins.", .required)
-        list.field("unschedulable", &self.unschedulable, .bool, "While true, no new members are placed there.")
-        list.field("drain", &self.drain, .bool, "While true, its members go to other machines, one at a time.")
+            "address", &self.address, .text, "The agent's address, as HOST:PORT. Set when the host joins.", .required)
+        list.field("unschedulable", &self.unschedulable, .bool, "While true, no new members are placed on the host.")
+        list.field("drain", &self.drain, .bool, "While true, its members are moved to other hosts, one at a time.")
     }
 }
 
@@ -30,11 +30,11 @@ extension EtcdHostStatus: Fielded {
     package static var blank: EtcdHostStatus { EtcdHostStatus() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("ready", &self.ready, .bool, "Whether its agent answers.")
-        list.field("message", &self.message, .text, "Why the agent does not answer.")
+        list.field("ready", &self.ready, .bool, "Whether its agent responds.")
+        list.field("message", &self.message, .text, "Why the agent does not respond.")
         list.field("since", &self.since, .timestamp, "When that last changed.")
-        list.field("members", &self.members, .integer, "Members of all clusters there.")
-        list.field("free", &self.free, .quantity(0...Int64.max), "Room where members keep their data.")
+        list.field("members", &self.members, .integer, "The number of members on the host, across all clusters.")
+        list.field("free", &self.free, .quantity(0...Int64.max), "Free space for the members' data, in bytes.")
         list.field("version", &self.version, .text, "The version of the agent.")
     }
 }

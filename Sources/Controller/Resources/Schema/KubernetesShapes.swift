@@ -6,13 +6,14 @@ extension KubernetesRuntimeSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "image", &self.image, .image,
-            "What pods run: an image with quorate, and with etcd where engine.type is Etcd; the controller's own when left out."
+            "The members' image. It must contain quorate, and etcd if engine.type is Etcd. The default is the "
+                + "operator's image."
         )
-        list.field("imagePullPolicy", &self.imagePullPolicy, .choice, "Always, IfNotPresent or Never, as of any pod.")
-        list.field("storage", &self.storage, .object, "The volume that each member has, by a claim of its own.")
+        list.field("imagePullPolicy", &self.imagePullPolicy, .choice, "Always, IfNotPresent or Never.")
+        list.field("storage", &self.storage, .object, "Each member's PersistentVolumeClaim (PVC).")
         list.field(
             "resources", &self.resources, .part(PodSchema.resources),
-            "Processor and memory that a member's container asks for, and may take at most.")
+            "CPU and memory requests and limits of a member's container.")
         list.field("affinity", &self.affinity, .part(PodSchema.affinity), Self.note(PodSchema.affinity))
         list.field(
             "topologySpreadConstraints", &self.topologySpreadConstraints, .part(PodSchema.topologySpreadConstraints),
@@ -32,11 +33,12 @@ extension KubernetesRuntimeSpec: Fielded {
             "securityContext", &self.securityContext, .part(PodSchema.securityContext), Self.note(PodSchema.securityContext))
         list.field(
             "labels", &self.labels, .map(of: .labelValue, key: labelKeyComplaint),
-            "Labels of pods, beside the controller's own.", isOmitted: self.labels.isEmpty)
+            "Additional labels for the members' pods.", isOmitted: self.labels.isEmpty)
         list.field(
             "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
-            "Annotations of pods, beside the controller's own.", isOmitted: self.annotations.isEmpty)
-        list.field("clientService", &self.clientService, .object, "The service NAME-client, by which clients reach members.")
+            "Additional annotations for the members' pods.", isOmitted: self.annotations.isEmpty)
+        list.field(
+            "clientService", &self.clientService, .object, "The Service NAME-client, through which clients reach the members.")
         list.rule("resources", message: self.excess)
         list.warning("resources", message: self.tinyMemory)
     }
@@ -75,9 +77,10 @@ extension PodStorageSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "size", &self.size, .quantity(64 << 20...Int64.max),
-            "How much a member's volume holds: its database, a copy of it while it is defragmented, and the log. It can grow.")
+            "The size of a member's volume. It holds the database, a copy of it during defragmentation, and the "
+                + "WAL. It can only grow.")
         list.field(
-            "class", &self.storageClass, .storageClass, "The storage class of claims; the default one when left out.")
+            "class", &self.storageClass, .storageClass, "The StorageClass of the PVCs. If omitted, the default class is used.")
     }
 }
 
@@ -85,10 +88,10 @@ extension ClientServiceSpec: Fielded {
     package static var blank: ClientServiceSpec { ClientServiceSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("type", &self.type, .choice, "ClusterIP, or NodePort or LoadBalancer for clients outside of Kubernetes.")
+        list.field("type", &self.type, .choice, "ClusterIP, or NodePort or LoadBalancer for clients outside Kubernetes.")
         list.field(
             "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
-            "Annotations of the service, such as those that load balancers want.", isOmitted: self.annotations.isEmpty)
+            "Annotations for the Service, such as those for load balancers.", isOmitted: self.annotations.isEmpty)
     }
 }
 

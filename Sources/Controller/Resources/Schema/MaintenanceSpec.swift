@@ -6,10 +6,10 @@ extension MaintenanceSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "compaction", &self.compaction, .compaction,
-            "How much history is kept before old revisions are given up; all of it when left out.")
+            "How much history to keep. If omitted, the history is never compacted.")
         list.field(
             "defragmentation", &self.defragmentation, .object,
-            "When members return freed space to their disks; never when left out.")
+            "When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.")
     }
 }
 
@@ -19,14 +19,15 @@ extension DefragmentationSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "schedule", &self.schedule, .cron,
-            "When members are defragmented: cron, five fields; whenever the thresholds are passed when left out.")
-        list.field("timeZone", &self.timeZone, .timeZone, "The schedule's time zone, an IANA name; UTC when left out.")
+            "The defragmentation schedule, as five cron fields. If omitted, members are defragmented whenever they "
+                + "pass the thresholds.")
+        list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.field(
             "minFragmentation", &self.minFragmentation, .percent,
-            "Which share of a member's file must be out of use before it is defragmented.")
+            "The share of a member's database that must be free before it is defragmented.")
         list.field(
             "minReclaim", &self.minReclaim, .quantity(0...Int64.max),
-            "How many bytes defragmentation must be able to free before a member is defragmented.")
+            "The number of bytes that defragmentation must be able to free.")
         list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
     }
 }
@@ -65,17 +66,18 @@ private struct CompactionFields: Fielded {
     static var blank: CompactionFields { CompactionFields(mode: .periodic, retention: .time(.seconds(3600))) }
 
     mutating func fields(_ list: inout Fields) {
-        list.field("mode", &self.mode, .choice, "Whether retention is a time or a number of revisions.")
+        list.field("mode", &self.mode, .choice, "Whether retention is a duration or a number of revisions.")
         list.field(
-            "retention", &self.retention, .retention, "How much history is kept: 1h with Periodic, 10000 with Revision.",
+            "retention", &self.retention, .retention,
+            "How much history to keep: for example 1h with Periodic, or 10000 with Revision.",
             .required)
         list.rule("retention", "mode", message: self.mismatch)
     }
 
     private var mismatch: String? {
         switch (self.mode, self.retention) {
-        case (.periodic, .count): "must be a duration such as 1h where mode is Periodic"
-        case (.revision, .time): "must be a number of revisions such as 10000 where mode is Revision"
+        case (.periodic, .count): "must be a duration such as 1h if mode is Periodic"
+        case (.revision, .time): "must be a number of revisions such as 10000 if mode is Revision"
         default: nil
         }
     }

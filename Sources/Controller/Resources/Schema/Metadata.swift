@@ -6,32 +6,34 @@ extension ObjectMeta: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.acceptUnknownFromStore()
-        list.field("name", &self.name, .label, "Lower-case letters, digits and -, at most 63.", .required)
-        list.field("namespace", &self.namespace, .label, "Keeps names apart; default when left out.")
-        list.observed("uid", &self.uid, .text, "Given at creation, never reused.", isOmitted: self.uid.isEmpty)
+        list.field("name", &self.name, .label, "At most 63 lower-case letters, digits and hyphens.", .required)
+        list.field("namespace", &self.namespace, .label, "The object's namespace.")
+        list.observed("uid", &self.uid, .text, "Assigned at creation, and never reused.", isOmitted: self.uid.isEmpty)
         list.observed(
             "resourceVersion", &self.resourceVersion, .text,
             "The version of the object. A change that names a different version is refused.",
             isOmitted: self.resourceVersion.isEmpty)
         list.observed(
-            "generation", &self.generation, .integer, "Rises by one whenever the spec changes.", isOmitted: self.generation == 0
+            "generation", &self.generation, .integer, "Incremented whenever the spec changes.", isOmitted: self.generation == 0
         )
         list.observed("creationTimestamp", &self.creationTimestamp, .timestamp, "When the object was created.")
         list.observed(
             "deletionTimestamp", &self.deletionTimestamp, .timestamp,
-            "When its deletion was asked for; it goes once its finalizers are done.")
+            "When its deletion was requested. It is removed once its finalizers have completed.")
         list.observed(
-            "finalizers", &self.finalizers, .list(of: .text), "What must be done before it goes.",
+            "finalizers", &self.finalizers, .list(of: .text), "What must complete before the object is removed.",
             isOmitted: self.finalizers.isEmpty)
         list.field(
-            "labels", &self.labels, .map(of: .labelValue, key: labelKeyComplaint), "Words of the owner, to select objects by.",
+            "labels", &self.labels, .map(of: .labelValue, key: labelKeyComplaint), "Labels, to select objects by.",
             isOmitted: self.labels.isEmpty)
         list.field(
-            "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint), "Notes of the owner and of tools.",
+            "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
+            "Arbitrary metadata for users and tools.",
             isOmitted: self.annotations.isEmpty)
         list.observed(
             "managedFields", &self.managedFields, .list(of: .anyObject),
-            "Who applied which fields; begins with the first server-side apply.", isOmitted: self.managedFields.isEmpty)
+            "Which manager applied which fields. Tracked from the first server-side apply.",
+            isOmitted: self.managedFields.isEmpty)
         list.ignored("ownerReferences", "generateName", "selfLink", "deletionGracePeriodSeconds")
     }
 }
@@ -55,11 +57,12 @@ extension Condition: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("type", &self.type, .text, "The aspect: Available, Quorate, BackupReady and so on.", .required)
+        list.field(
+            "type", &self.type, .text, "The type of the condition, such as Available, Quorate or BackupReady.", .required)
         list.field("status", &self.status, .choice(unknown: .unknown), "True, False or Unknown.", .required)
-        list.field("reason", &self.reason, .text, "Why the status is so, as one word in CamelCase.")
-        list.field("message", &self.message, .text, "What a person should know or do.")
-        list.field("observedGeneration", &self.observedGeneration, .integer, "The generation that was judged.")
+        list.field("reason", &self.reason, .text, "The reason for the status, in CamelCase.")
+        list.field("message", &self.message, .text, "A description of the state, and what to do about it.")
+        list.field("observedGeneration", &self.observedGeneration, .integer, "The generation that the condition is based on.")
         list.field("lastTransitionTime", &self.lastTransitionTime, .timestamp, "When the status last changed.")
     }
 }

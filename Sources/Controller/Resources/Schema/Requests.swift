@@ -10,17 +10,17 @@ extension EtcdSnapshotSpec: Fielded {
 }
 
 /// Of `spec.expires`.
-private let expiryNote = "An order that has not begun by then fails; ten minutes after it was given when left out."
+private let expiryNote = "The request fails if it has not started by this time. The default is ten minutes after its creation."
 
 extension EtcdSnapshotStatus: Fielded {
     package static var blank: EtcdSnapshotStatus { EtcdSnapshotStatus() }
 
     package mutating func fields(_ list: inout Fields) {
         list.field("phase", &self.phase, .choice(unknown: .pending), "Pending, InProgress, Succeeded or Failed.")
-        list.field("artifact", &self.artifact, .object, "The snapshot, once it is whole.")
+        list.field("artifact", &self.artifact, .object, "The snapshot, once it is complete.")
         list.field("reason", &self.reason, .text, orderReasonNote, isOmitted: self.reason.isEmpty)
-        list.field("message", &self.message, .text, "What a person should know or do.")
-        list.field("completedAt", &self.completedAt, .timestamp, "When the order succeeded or failed.")
+        list.field("message", &self.message, .text, "A description of the state, and what to do about it.")
+        list.field("completedAt", &self.completedAt, .timestamp, "When the request succeeded or failed.")
     }
 }
 
@@ -31,14 +31,15 @@ extension EtcdRestoreSpec: Fielded {
         list.field("clusterRef", &self.clusterRef, .label, "The name of the cluster, in the same namespace.", .required)
         self.source.fields(&list)
         list.field(
-            "undo", &self.source.isUndo, .bool, "Bring back what the last restore moved aside; without from and target.",
+            "undo", &self.source.isUndo, .bool,
+            "Restore the data that the last restore moved aside. Cannot be combined with from or target.",
             isOmitted: !self.source.isUndo)
         list.rule(
             "undo", "from", "target",
             message: self.source.isUndo && (self.source.from != nil || self.source.target != .latest)
-                ? "undo brings back all that the last restore moved aside: leave out from and target" : nil)
+                ? "undo restores all the data that the last restore moved aside: remove from and target" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
-        list.field("approved", &self.approved, .bool, "Nothing is done before a person has said so.")
+        list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)
     }
 }
@@ -48,29 +49,31 @@ extension EtcdRestoreStatus: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         // A phase that this program does not know is an error: a restore must not begin anew by mistake.
-        list.field("phase", &self.phase, .choice, "How far the restore has come.")
+        list.field("phase", &self.phase, .choice, "The phase of the restore.")
         list.field("reason", &self.reason, .text, orderReasonNote, isOmitted: self.reason.isEmpty)
-        list.field("message", &self.message, .text, "What a person should know or do.")
+        list.field("message", &self.message, .text, "A description of the state, and what to do about it.")
         list.field(
-            "expires", &self.expires, .timestamp, "When the plan expires unless it has begun; spec.expires takes precedence.")
-        list.field("basis", &self.basis, .object, "How the cluster stood when the plan was shown.")
-        list.field("report", &self.report, .object, "What came back, and what could not.")
-        list.field("startedAt", &self.startedAt, .timestamp, "When the restore began.")
-        list.field("completedAt", &self.completedAt, .timestamp, "When the order succeeded or failed.")
+            "expires", &self.expires, .timestamp, "When the plan expires, unless it has started. spec.expires takes precedence."
+        )
+        list.field("basis", &self.basis, .object, "The state of the cluster when the plan was made.")
+        list.field("report", &self.report, .object, "What was restored, and what could not be.")
+        list.field("startedAt", &self.startedAt, .timestamp, "When the restore started.")
+        list.field("completedAt", &self.completedAt, .timestamp, "When the request succeeded or failed.")
     }
 }
 
 /// Of `status.reason`.
-private let orderReasonNote = "Why it failed, one word in CamelCase: Paused, Expired, Withdrawn, Outdated and so on."
+private let orderReasonNote = "Why it failed, in CamelCase, such as Paused, Expired, Withdrawn or Outdated."
 
 extension RestoreBasis: Fielded {
     package static var blank: RestoreBasis { RestoreBasis(clusterID: "", isQuorate: false, survivors: []) }
 
     package mutating func fields(_ list: inout Fields) {
         list.field("clusterID", &self.clusterID, .text, "The cluster that would be replaced.")
-        list.field("quorate", &self.isQuorate, .bool, "Whether the cluster had its quorum.")
+        list.field("quorate", &self.isQuorate, .bool, "Whether the cluster had quorum.")
         list.field(
-            "survivors", &self.survivors, .list(of: .text), "The members whose data was there, where the cluster had no quorum."
+            "survivors", &self.survivors, .list(of: .text),
+            "The members whose data was available, if the cluster had no quorum."
         )
     }
 }
@@ -81,18 +84,19 @@ extension RestoreResult: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("artifact", &self.artifact, .object, "The snapshot that it begins with, if there is one.")
-        list.field("target", &self.target, .target, "The moment that was asked for.")
-        list.field("resolved", &self.resolved, .text, "What the target means, in words.")
-        list.field("revision", &self.revision, .integer, "The revision that is brought back; 0 until it is known.")
-        list.field("writtenBy", &self.writtenBy, .timestamp, "The recovery point: that revision was written at or before it.")
-        list.field("timing", &self.timing, .list(of: .text), "When that revision was, and what proves it.")
-        list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision seen before the loss.")
+        list.field("artifact", &self.artifact, .object, "The snapshot that the restore starts from, if any.")
+        list.field("target", &self.target, .target, "The requested target.")
+        list.field("resolved", &self.resolved, .text, "A description of what the target resolved to.")
+        list.field("revision", &self.revision, .integer, "The revision that is restored. 0 until it is known.")
+        list.field(
+            "writtenBy", &self.writtenBy, .timestamp, "The recovery point: that revision was written at or before this time.")
+        list.field("timing", &self.timing, .list(of: .text), "When that revision was written, and the evidence for it.")
+        list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision observed before the loss.")
         list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")
-        list.field("summary", &self.summary, .text, "What is brought back and what may be lost, in words.")
+        list.field("summary", &self.summary, .text, "A description of what is restored and what may be lost.")
         list.field("movedAside", &self.movedAside, .list(of: .text), "Where the replaced data was moved to.")
-        list.field("sources", &self.sources, .list(of: .text), "What came from where, and what is lost.")
-        list.field("startRevision", &self.startRevision, .integer, "The revision that the new cluster goes on from.")
+        list.field("sources", &self.sources, .list(of: .text), "Which data came from which source, and what is lost.")
+        list.field("startRevision", &self.startRevision, .integer, "The revision from which the new cluster continues.")
     }
 }
 

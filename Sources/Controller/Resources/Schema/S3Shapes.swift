@@ -4,33 +4,34 @@ extension S3StoreSpec: Fielded {
     package static var blank: S3StoreSpec { S3StoreSpec(bucket: "") }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("endpoint", &self.endpoint, .s3Endpoint, "Where the store answers, without the bucket; AWS when left out.")
+        list.field("endpoint", &self.endpoint, .s3Endpoint, "The store's URL, without the bucket. The default is AWS.")
         list.field("bucket", &self.bucket, .bucket, "The bucket's name. It must exist.", .required)
         list.field(
             "prefix", &self.prefix, .s3Prefix,
-            "What the names of the cluster's files begin with; NAMESPACE/NAME of the cluster when left out.")
-        list.field("region", &self.region, .region, "The bucket's region; the store is asked when left out.")
+            "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME.")
+        list.field("region", &self.region, .region, "The bucket's region. If omitted, it is discovered.")
         list.field(
             "credentialsFile", &self.credentialsFile, .path(expandsHome: true),
-            "Keys, as in ~/.aws/credentials; those of the controller's environment when left out.")
+            "A credentials file in the format of ~/.aws/credentials. The default is the controller's environment.")
         list.field(
             "credentialsSecret", &self.credentialsSecret, .object,
-            "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, used in place of the operator's keys.")
+            "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, instead of the operator's credentials.")
         list.rule(
             "credentialsSecret", "credentialsFile",
             message: self.credentialsSecret != nil && self.credentialsFile != nil
                 ? "give either credentialsSecret or credentialsFile" : nil)
         list.field(
             "addressing", &self.addressing, .choice,
-            "Where requests name the bucket: Path or Host; Host for AWS and Path for others when left out.")
+            "Whether the bucket is named in the Path or the Host of requests. The default is Host for AWS, and "
+                + "Path for other stores.")
         list.field(
             "caFile", &self.caFile, .path(expandsHome: true),
-            "Authorities to trust, as PEM; those of the machine when left out.")
+            "The CA certificates to trust, in PEM. The default is the system's CAs.")
         list.rule("endpoint", "bucket", message: self.bucketInEndpoint)
         list.warning(
             "caFile",
             message: self.caFile != nil && self.endpoint?.hasPrefix("http://") == true
-                ? "has no effect where endpoint begins with http://" : nil)
+                ? "has no effect if endpoint starts with http://" : nil)
     }
 
     /// Requests would name the bucket twice. A host may have the bucket's name, though: then `addressing: Path` says so.
@@ -39,8 +40,8 @@ extension S3StoreSpec: Fielded {
         let host = endpoint[scheme.upperBound...]
         guard host.hasPrefix("\(self.bucket).") else { return nil }
         let rest = host.dropFirst(self.bucket.count + 1)
-        return "must not begin with the bucket's name: write \(endpoint[..<scheme.upperBound])\(rest), or addressing: Path "
-            + "where the host itself is called so"
+        return "must not start with the bucket's name: write \(endpoint[..<scheme.upperBound])\(rest), or set "
+            + "addressing: Path if that is the host's own name"
     }
 }
 
@@ -80,14 +81,16 @@ extension Format where Value == String {
             guard let scheme = ["https://", "http://"].first(where: { text.hasPrefix($0) }) else {
                 return text.contains("://") || !isAuthority(text[...])
                     ? "must be an address such as https://s3.eu-central-1.amazonaws.com"
-                    : "must begin with https:// or http://: write https://\(text)"
+                    : "must start with https:// or http://: write https://\(text)"
             }
             let rest = text.dropFirst(scheme.utf8.count)
             let authority = rest.prefix { !"/?#".contains($0) }
-            if authority.contains("@") { return "must not have a user: keys are in credentialsFile or in the environment" }
-            guard isAuthority(authority) else { return "must have a host, and a port where it is not the usual one" }
+            if authority.contains("@") {
+                return "must not contain a user: put credentials in credentialsFile or the environment"
+            }
+            guard isAuthority(authority) else { return "must have a host, and optionally a port" }
             return authority.endIndex == text.endIndex
-                ? nil : "must end after the host: write \(scheme)\(authority), and the rest as bucket and prefix"
+                ? nil : "must end after the host: write \(scheme)\(authority), and put the rest in bucket and prefix"
         }
     }
 }

@@ -6,12 +6,12 @@ extension UndeleteRequest: Fielded, Documented {
     package mutating func fields(_ list: inout Fields) {
         // Without it a typing error would ask for all keys.
         list.field("prefix", &self.prefix, .text, "Keys with this prefix; \"\" for all keys.", .required)
-        list.field("target", &self.target, .target, "The moment at which they were there.")
+        list.field("target", &self.target, .target, "The point in time at which they existed.")
         list.field("from", &self.from, .text, "A snapshot.")
-        list.field("endedLeases", &self.takesEndedLeases, .bool, "Whether keys whose lease has ended come back.")
+        list.field("endedLeases", &self.takesEndedLeases, .bool, "Whether to restore keys whose lease has expired.")
         list.field(
             "deletedUntil", &self.deletedUntil, .integer(1...Int64.max),
-            "Keys that were deleted after this revision are not brought back.")
+            "Keys that were deleted after this revision are not restored.")
         list.field("approved", &self.isApproved, .bool, "Whether to write.")
         list.field("list", &self.list, .text, "The list that was approved.")
     }

@@ -5,11 +5,12 @@ extension VerificationSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "schedule", &self.schedule, .cron, "When a snapshot is proven: cron, five fields, in the time zone of backups.",
+            "schedule", &self.schedule, .cron,
+            "The verification schedule, as five cron fields, in the time zone of the backups.",
             .required)
         list.field(
             "level", &self.level, .choice,
-            "Restore makes a data directory of it and compares the keys; Checksum reads the file alone.")
+            "Restore builds a data directory from the snapshot and compares its keys. Checksum only reads the file.")
     }
 }
 
@@ -17,11 +18,11 @@ extension VerificationStatus: Fielded {
     package static var blank: VerificationStatus { VerificationStatus() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the schedule last began a proof.")
-        list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next proof is due.")
-        list.field("runs", &self.runs, .integer, "Proofs that the schedule has begun.")
-        list.field("underWay", &self.underWay, .object, "The proof that is being made.")
-        list.field("proofs", &self.proofs, .list(of: .object), "The last proof of each snapshot, the newest proof last.")
+        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the last scheduled verification started.")
+        list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next verification is due.")
+        list.field("runs", &self.runs, .integer, "The number of scheduled verifications that have started.")
+        list.field("underWay", &self.underWay, .object, "The verification in progress.")
+        list.field("proofs", &self.proofs, .list(of: .object), "The last verification of each snapshot, the most recent last.")
     }
 }
 
@@ -32,7 +33,7 @@ extension VerificationStatus.Order: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
-        list.field("since", &self.since, .timestamp, "When the proof was ordered.", .required)
+        list.field("since", &self.since, .timestamp, "When the verification was requested.", .required)
     }
 }
 
@@ -44,15 +45,16 @@ extension SnapshotVerification: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
-        list.field("number", &self.number, .integer, "The snapshot's place among the others.")
+        list.field("number", &self.number, .integer, "The snapshot's position among the others.")
         list.field("takenAt", &self.takenAt, .timestamp, "When the snapshot was taken.", .required)
-        list.field("revision", &self.revision, .integer, "The store revision it holds.")
+        list.field("revision", &self.revision, .integer, "The revision that it holds.")
         list.field(
             "result", &self.result, .choice(unknown: .unknown),
             "Checked, Restored, Compared with the member's keys, Damaged, or Unknown.")
-        list.field("time", &self.time, .timestamp, "When the proof ended.", .required)
+        list.field("time", &self.time, .timestamp, "When the verification finished.", .required)
         list.field("restoreMilliseconds", &self.restoreMilliseconds, .integer, "How long the restore took.")
-        list.field("message", &self.message, .text, "What is wrong, or why nothing is known.", isOmitted: self.message.isEmpty)
+        list.field(
+            "message", &self.message, .text, "What is wrong, or why the result is unknown.", isOmitted: self.message.isEmpty)
         list.field("replayedRevision", &self.replayedRevision, .integer, "The revision that replaying the WAL archive reached.")
         list.field(
             "damagedSegments", &self.damagedSegments, .list(of: .object), "Damage in the WAL archive after the snapshot.",
@@ -68,7 +70,7 @@ extension DamagedSegment: Fielded {
         list.field("lastEntry", &self.lastEntry, .integer, "The index of the last entry that can be read.")
         list.field("lastTime", &self.lastTime, .timestamp, "The last time that can be restored from the segment.")
         list.field(
-            "lostThrough", &self.lostThrough, .integer, "The last entry known to be lost; absent if only time marks are.")
+            "lostThrough", &self.lostThrough, .integer, "The last entry known to be lost. Absent if only timestamps are lost.")
         list.field("message", &self.message, .text, "What is wrong with the segment.")
     }
 }

@@ -28,7 +28,7 @@ extension MetricsText {
         self.counter("etcd_server_leader_changes_seen_total", "How often the leader changed.", counts.leaderChanges)
         self.gauge("etcd_server_proposals_committed_total", "Entries committed.", Double(member.committed))
         self.gauge("etcd_server_proposals_applied_total", "Entries applied.", Double(member.applied))
-        self.gauge("etcd_server_proposals_pending", "Proposals under way.", Double(member.pending))
+        self.gauge("etcd_server_proposals_pending", "Proposals in progress.", Double(member.pending))
         self.counter("etcd_server_proposals_failed_total", "Proposals that failed.", counts.failedProposals)
         self.counter("etcd_server_slow_apply_total", "Entries that took more than 100 ms to apply.", counts.slowApplies)
         self.counter("etcd_server_read_indexes_failed_total", "Linearizable reads that failed.", counts.failedReads)

@@ -100,7 +100,7 @@ public struct MemberSettings: Sendable, Hashable {
         if urls != self.configuration.listenClientURLs {
             let told = urls.joined(separator: ",")
             reading.remarks.append(
-                "advertise-client-urls is not given: clients are sent to \(told), which other machines do not reach")
+                "advertise-client-urls is not given: clients are sent to \(told), which other hosts do not reach")
         }
     }
 }

@@ -51,7 +51,7 @@ func items(_ text: String) -> [String] {
 func urlList(_ text: String) throws(MemberSetting.Expected) -> [String] {
     var all: [String] = []
     for url in text.split(separator: ",", omittingEmptySubsequences: false).map(trimmed) {
-        guard isURL(url) else { throw MemberSetting.Expected(what: "URLs such as http://127.0.0.1:2379, with commas between") }
+        guard isURL(url) else { throw MemberSetting.Expected(what: "comma-separated URLs such as http://127.0.0.1:2379") }
         if !all.contains(url) { all.append(url) }
     }
     return all

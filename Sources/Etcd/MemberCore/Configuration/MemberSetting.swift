@@ -263,7 +263,7 @@ struct MemberSetting: Sendable {
         [
             MemberSetting(
                 name: "unsafe-no-fsync", isBool: true,
-                support: .ignored(why: "nothing is acknowledged here before it is on the disk")),
+                support: .ignored(why: "a write is acknowledged only once it is on disk")),
             MemberSetting(name: "socket-options", isOnlyInFile: true, support: .ignored(why: "")),
             MemberSetting(name: "grpc-additional-server-options", isOnlyInFile: true, support: .ignored(why: "")),
             MemberSetting(

@@ -17,7 +17,7 @@ struct LogStart {
         let candidates = summary.validSnapshots.filter { $0.index <= applied }
         guard let newest = candidates.last else {
             throw MemberError(
-                .corrupt, "\(place.database): holds the entries up to \(applied), and the log does not go back to them")
+                .corrupt, "\(place.database): holds the entries up to \(applied), and the WAL does not reach back to them")
         }
         self.snapshot = newest
         if let state = newest.confState {

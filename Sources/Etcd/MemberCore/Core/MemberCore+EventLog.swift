@@ -48,8 +48,8 @@ extension MemberCore {
             isJoining
             ? "joins the cluster \(cluster)"
             : isNew
-                ? "begins the cluster \(cluster)"
-                : "goes on in the cluster \(cluster) at revision \(self.store.revision), with "
+                ? "starts the cluster \(cluster)"
+                : "rejoins the cluster \(cluster) at revision \(self.store.revision), with "
                     + "\(self.files.sizeBytes.inMegabytes) read in \(took.forPeople)"
         return MemberLogLine(
             .info, "starting the member \(settings.name) (\(id)), which \(state)",

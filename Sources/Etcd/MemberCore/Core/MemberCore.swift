@@ -322,7 +322,7 @@ package struct MemberCore: ~Copyable {
     private mutating func apply(_ entry: RaftEntry) throws(MemberError) {
         let content: EntryContent
         do throws(WireError) { content = try EntryContent(entry) } catch {
-            throw MemberError(.corrupt, "the log entry at index \(entry.index) makes no sense: \(error)")
+            throw MemberError(.corrupt, "the WAL entry at index \(entry.index) is invalid: \(error)")
         }
         self.files.recordApplied(entry)
         let begin = self.clock?.uptime()

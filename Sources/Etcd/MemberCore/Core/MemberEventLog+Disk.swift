@@ -29,11 +29,11 @@ extension MemberEventLog {
 
     private func pause(_ text: String, count: Int, _ longest: Duration) -> MemberLogLine {
         let leads = self.view.leader == self.identity.memberID
-        let begin = leads ? "leader failed to send out heartbeat on time" : "this member stood still"
+        let begin = leads ? "leader failed to send out heartbeat on time" : "this member stalled"
         return MemberLogLine(
             .warning,
-            "\(begin): \(text), where \(self.heartbeatInterval.forPeople) is expected; the machine is overloaded or was "
-                + "suspended, or its disk is slow",
+            "\(begin): \(text), where \(self.heartbeatInterval.forPeople) is expected; the host is overloaded or "
+                + "was suspended, or its disk is slow",
             ["took": longest.inField, "expected-duration": self.heartbeatInterval.inField, "count": "\(count)"])
     }
 
@@ -56,7 +56,7 @@ extension MemberEventLog {
         switch self.pauses.news(at: uptime) {
         case .again(let count, let longest): lines.append(self.pause(again(count, longest), count: count, longest))
         case .over(let count):
-            let text = "this member keeps time again; it stood still \(count) times"
+            let text = "this member no longer stalls; it stalled \(count) times"
             lines.append(MemberLogLine(.info, text, ["count": "\(count)"]))
         case nil: break
         }
@@ -130,7 +130,7 @@ extension MemberEventLog {
         let text =
             succeeded
             ? "sent database snapshot to \(self.name(of: id)): \(snapshot.bytes.inMegabytes) in \(took.forPeople)"
-            : "failed to send database snapshot to \(self.name(of: id)), after \(took.forPeople); it is tried again"
+            : "failed to send database snapshot to \(self.name(of: id)), after \(took.forPeople); it will be retried"
         return [MemberLogLine(succeeded ? .info : .warning, text, fields)]
     }
 }

@@ -30,11 +30,13 @@ extension MemberEventLog {
     private var reason: String {
         let elections = self.view.elections
         let leader = self.lastLeader.id
-        if elections.isTransfer { return "the leader hands over to this member" }
+        if elections.isTransfer { return "the leader is transferring leadership to this member" }
         if self.view.isSuccession { return "all connections with the leader \(self.name(of: leader)) have ended" }
         let waited = (self.heartbeatInterval * elections.ticks).forPeople
         if leader == 0 { return "heard from no leader for \(waited)" }
-        if leader == self.identity.memberID { return "this member led, and there is no new leader for \(waited)" }
+        if leader == self.identity.memberID {
+            return "this member was the leader, and there has been no new leader for \(waited)"
+        }
         return "no heartbeat from the leader \(self.name(of: leader)) for \(waited)"
     }
 
@@ -76,7 +78,7 @@ extension MemberEventLog {
         var fields = ["took": took.inField, "term": "\(self.view.term)"]
         switch self.lastLeader.id {
         case 0: break
-        case self.identity.memberID: parts.append("lost leader: this member led until a majority stopped answering")
+        case self.identity.memberID: parts.append("lost leader: this member was the leader until a majority stopped responding")
         case let id:
             parts.append("lost leader \(self.name(of: id)) at term \(self.lastLeader.term)")
             fields.merge(self.fields(of: id, as: "leader")) { $1 }
@@ -86,14 +88,14 @@ extension MemberEventLog {
             let own = self.identity.memberID
             let reached = voters.filter { $0 == own || self.reaches[$0]?.isHeard == true }.count
             let quorum = voters.count / 2 + 1
-            parts.append("\(reached) of \(voters.count) voters answer, and \(quorum) are needed")
+            parts.append("\(reached) of \(voters.count) voters respond, and \(quorum) are needed")
             (fields["voters"], fields["reached"]) = ("\(voters.count)", "\(reached)")
         }
         for member in self.members {
             guard let reach = self.reaches[member.id], !reach.isHeard else { continue }
             parts.append("cannot reach \(self.name(of: member.id)) at \(reach.url): \(reach.reason)")
         }
-        if self.elections > 0 { parts.append("elections that this member began: \(self.elections)") }
+        if self.elections > 0 { parts.append("elections that this member started: \(self.elections)") }
         let details = parts.isEmpty ? "" : ": " + parts.joined(separator: "; ")
         return [MemberLogLine(.warning, "no leader for \(took.forPeople)\(details)", fields)]
     }

@@ -44,7 +44,7 @@ package struct MemberParts: ~Copyable {
         }
         guard try !place.isThere(place.database) else {
             throw MemberError(
-                .corrupt, "\(place.log): the log is missing, though there is a database; quorate inspect tells more")
+                .corrupt, "\(place.log): the WAL is missing, although there is a database; see quorate inspect")
         }
         if let joining { return try self.join(joining, place, configuration, circumstances) }
         return try self.begin(place, configuration, circumstances)

@@ -29,7 +29,7 @@ package enum CredentialProgram {
         // wait(2): the low seven bits are the signal, the next byte the exit code.
         let (signal, code) = (status & 0x7f, (status >> 8) & 0xff)
         guard signal == 0, code == 0 else {
-            let end = signal == 0 ? "ended with code \(code)" : "was ended by signal \(signal)"
+            let end = signal == 0 ? "exited with code \(code)" : "was killed by signal \(signal)"
             throw KubernetesError(
                 .unauthorized, "\(name), which the kubeconfig names for credentials, \(end); its output is above")
         }

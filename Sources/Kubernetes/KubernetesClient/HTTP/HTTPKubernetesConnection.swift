@@ -52,7 +52,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         for try await part in response.body {
             silence.heard()
             guard body.count + part.readableBytes <= Self.maxBytes else {
-                throw KubernetesError(.other, "the API server's answer is larger than \(Self.maxBytes >> 20) MiB")
+                throw KubernetesError(.other, "the API server's response is larger than \(Self.maxBytes >> 20) MiB")
             }
             body += part.readableBytesView
         }
@@ -118,12 +118,12 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
 
     private static func reason(_ error: any Error) -> String {
         switch error {
-        case is CancellationError: return "the request was given up"
+        case is CancellationError: return "the request was cancelled"
         case let error as NIOConnectionError:
             return error.connectionErrors.first.map { Self.reason($0.error) } ?? "the name \(error.host) is unknown"
         case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
-        case let error as HTTPClientError where error == .cancelled: return "the request was given up"
-        case let error as HTTPClientError where error == .deadlineExceeded: return "no answer in time"
+        case let error as HTTPClientError where error == .cancelled: return "the request was cancelled"
+        case let error as HTTPClientError where error == .deadlineExceeded: return "the request timed out"
         case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
@@ -131,7 +131,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return HandshakeFailure.reason(error) ?? text }
-            return "its certificate has expired, or was not issued by the authority that the credentials name"
+            return "its certificate has expired, or was not issued by the CA that the credentials name"
         }
     }
 }

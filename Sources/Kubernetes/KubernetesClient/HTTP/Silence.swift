@@ -20,7 +20,7 @@ final class Silence: Sendable {
                 while true {
                     let end = (silence.since.withLock { $0 } ?? .now) + limit
                     guard end > .now else {
-                        throw KubernetesError(.unavailable, "the API server has been silent for \(limit)")
+                        throw KubernetesError(.unavailable, "the API server has not responded for \(limit)")
                     }
                     try await Task.sleep(until: end, clock: .continuous)
                 }

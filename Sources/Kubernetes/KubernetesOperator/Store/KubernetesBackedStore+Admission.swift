@@ -108,7 +108,7 @@ extension KubernetesBackedStore {
         guard self.state.withLock({ $0.ghosts.contains(key) }) else { return true }
         let ghost = try await self.object(type, key)
         guard ghost?.metadata.uid == document.uid else {
-            let words = "An earlier \(Object.kind) of this name is still being ended: this one begins after it."
+            let words = "An earlier \(Object.kind) of this name is still being deleted. This one starts afterwards."
             await self.tell(.normal, "Waiting", words, type, document)
             return false
         }

@@ -63,7 +63,7 @@ extension KubernetesBackedStore {
                 try await self.turns.hold([key]) { () async throws(EtcdError) in try await self.catchUp(key) }
                 self.state.withLock { $0.pauses[key] = nil }
             } catch {
-                self.log.warning("\(key) is looked at again: \(error)")
+                self.log.warning("\(key) will be retried: \(error)")
                 let now = self.clock.uptime()
                 self.state.withLock { state in
                     let length = min((state.pauses[key]?.length ?? .seconds(1)) * 2, Self.longestPause)
@@ -83,8 +83,8 @@ extension KubernetesBackedStore {
         if let owner, try await self.row(KubernetesObjects.owner) == owner { return owner }
         guard try await !self.rows(ObjectKey.root).contains(where: { $0.lease == 0 }) else {
             throw KubernetesBackedStoreError(
-                message: "the controller's store has clusters that this Kubernetes knows nothing of: "
-                    + "give --data-dir an empty directory, or run without --kubernetes")
+                message: "the controller's state store has clusters that this Kubernetes does not know: give --data-dir "
+                    + "an empty directory, or run without --kubernetes")
         }
         let owner = owner ?? Array(newUID().utf8)
         try await self.records.set(KubernetesObjects.owner, owner)
@@ -179,7 +179,7 @@ extension KubernetesBackedStore {
                     }
                 }
             } catch {
-                self.log.warning("\(key) is looked at again: \(error)")
+                self.log.warning("\(key) will be retried: \(error)")
                 self.state.withLock { _ = $0.behind.insert(key) }
             }
         }

@@ -180,7 +180,7 @@ package final class KubernetesBackedStore: Sendable {
                 if error.code == .alreadyExists, try await self.row(write.key) == nil {
                     throw EtcdError(
                         .failedPrecondition,
-                        "\(type.kind) \(path.name) is in Kubernetes already, with a spec that is refused: see its status")
+                        "\(type.kind) \(path.name) already exists in Kubernetes, with a rejected spec: see its status")
                 }
                 return .outdated
             default: throw EtcdError(error, write.key)
@@ -193,7 +193,7 @@ package final class KubernetesBackedStore: Sendable {
         do { try await self.records.set(key, value) } catch {
             // With the operator's own namespace goes all that it knew.
             guard error.reason == "NamespaceTerminating" else { throw EtcdError(error, key) }
-            self.log.notice("\(key) is kept in this pod alone: the operator's namespace is being deleted")
+            self.log.notice("\(key) is kept only in this pod: the operator's namespace is being deleted")
         }
     }
 
@@ -207,7 +207,7 @@ package final class KubernetesBackedStore: Sendable {
             try await self.remove(type, path, write.key)
             return .done(nil)
         }
-        guard var after = try? Object(json: value) else { throw KubernetesError(.invalid, "it is no \(Object.kind)") }
+        guard var after = try? Object(json: value) else { throw KubernetesError(.invalid, "it is not a \(Object.kind)") }
         guard let before else {
             after.completeOnKubernetes()
             return try await self.create(after, write)

@@ -17,7 +17,7 @@ package final class LeaseGatedStore: ForwardingStore {
     package func upstream() throws(EtcdError) -> any StoreClient {
         guard self.isOpen else {
             throw EtcdError(
-                .unavailable, "this operator does not hold the lease: another one leads, or an election is under way")
+                .unavailable, "this operator does not hold the lease: another one is the leader, or an election is in progress")
         }
         return self.store
     }

@@ -116,8 +116,9 @@ struct MirroredObject<Object: AdmittedResource> {
         let more = texts.count > 5 ? "; and \(texts.count - 5) more" : ""
         let end =
             Object.self == EtcdCluster.self
-            ? isNew ? "No cluster is made until the spec is right." : "What runs stays as it was until the spec is right."
-            : isNew ? "Nothing is done; another try needs a new name." : "The spec that was accepted before still applies."
+            ? isNew
+                ? "No cluster is created until the spec is fixed." : "The running cluster is unchanged until the spec is fixed."
+            : isNew ? "Nothing is done; a new request needs a new name." : "The spec that was accepted before still applies."
         return "\(texts.prefix(5).joined(separator: "; "))\(more). \(end)"
     }
 }

@@ -69,7 +69,7 @@ extension Agent {
     /// Ends the member in order, so that a leader hands over: nothing outlives the first process of a container.
     func endMembers(of pod: Pod) async {
         do throws(RuntimeError) { try await self.runtime.endAll(below: self.clusters, grace: pod.grace) } catch {
-            self.log.warning("the member did not end in order: \(error)")
+            self.log.warning("the member did not shut down gracefully: \(error)")
         }
     }
 }

@@ -89,7 +89,7 @@ public struct Agent: Service {
             http1: { request, respond in Task { respond(await self.respond(to: request)) } })
         _ = try await server.start()
         log.info(
-            "an agent for members of this machine",
+            "an agent for members of this host",
             metadata: ["address": "\(HostAndPort(host: self.configuration.host, port: self.configuration.port))"])
         let probes = try await pod?.startProbes()
         let relay = pod.map { self.relayLog(of: $0) }
@@ -118,23 +118,23 @@ public struct Agent: Service {
         var isAlone = false
         // The member of a pod ended with the last agent. It need not wait for a controller, which may be gone too.
         if self.configuration.pod?.onlyReads == true { return }
-        if self.configuration.pod != nil { _ = await self.startEnded("this pod began") }
+        if self.configuration.pod != nil { _ = await self.startEnded("this pod started") }
         while (try? await self.clock.sleep(for: pause)) != nil {
             let wasAlone = isAlone
             isAlone = self.loneliness.duration(now: self.clock.uptime()) > self.configuration.timeout
             if isAlone, !wasAlone {
                 self.log.notice(
                     """
-                    no controller has called for \(self.configuration.timeout): members that exit are restarted with their \
+                    no controller has connected for \(self.configuration.timeout): members that exit are restarted with their \
                     last options\(self.configuration.pod == nil ? Self.advice : "")
                     """)
             }
             guard self.silence.duration(now: self.clock.uptime()) > self.configuration.timeout else { continue }
-            pause = await self.startEnded("no controller calls") ? min(pause * 2, .seconds(60)) : .seconds(1)
+            pause = await self.startEnded("no controller is connected") ? min(pause * 2, .seconds(60)) : .seconds(1)
         }
     }
 
-    private static let advice = ". If this machine was deleted at the controller, join it again"
+    private static let advice = ". If this host was deleted at the controller, join it again"
 
     /// Whether there were any.
     private func startEnded(_ reason: String) async -> Bool {
@@ -150,7 +150,7 @@ public struct Agent: Service {
     private func respond(to request: HTTP1Request) async -> HTTP1Response {
         do throws(RuntimeError) {
             guard let body = request.body, let message = AgentMessage(received: body) else {
-                throw RuntimeError(.other, "no call came")
+                throw RuntimeError(.other, "no request arrived")
             }
             let response = try await self.answer(try message.value(AgentRequest.self), message.bytes)
             return HTTP1Response(.ok, body: response.encoded)
@@ -166,7 +166,7 @@ public struct Agent: Service {
             self.silence.end(now: self.clock.uptime())
         }
         if request.call.isReading { return try await self.look(request) }
-        guard let term = request.term else { throw RuntimeError(.refused, "only a controller that leads may change anything") }
+        guard let term = request.term else { throw RuntimeError(.refused, "only the leading controller may change anything") }
         return try await self.gate.pass(term) { () throws(RuntimeError) in try await self.perform(request, bytes) }
     }
 
@@ -175,7 +175,7 @@ public struct Agent: Service {
         guard var place = request.cluster else { throw RuntimeError(.other, "the call names no cluster") }
         let name = "\(place.namespace).\(place.name)"
         guard !name.contains("/"), !name.hasPrefix("."), !place.uid.isEmpty else {
-            throw RuntimeError(.refused, "\(place.key) is not a valid cluster for this machine")
+            throw RuntimeError(.refused, "\(place.key) is not a valid cluster for this host")
         }
         place.dataDirectory = "\(self.clusters)/\(name)"
         place.usesHosts = false
@@ -208,7 +208,7 @@ public struct Agent: Service {
         case .found: return AgentMessage(try await self.runtime.found(for: cluster))
         case .needsData(let member, let origin):
             guard let process = try await self.runtime.members(of: cluster).first(where: { $0.place.name == member }) else {
-                throw RuntimeError(.refused, "\(member) has no place in \(cluster.name)")
+                throw RuntimeError(.refused, "\(member) is not provisioned in \(cluster.name)")
             }
             let isThere = try await self.runtime.holds(origin, member, of: cluster)
             return AgentMessage(DataNeed(isNeeded: !isThere, place: process.place))
@@ -227,7 +227,7 @@ public struct Agent: Service {
         }
         if case .dismiss = request.call {
             self.log.notice(
-                "this machine was deleted at the controller, and has no members any more: join it again to use it")
+                "this host was deleted at the controller, and has no members left: join it again to use it")
             return AgentMessage(Done())
         }
         let cluster = try self.place(request)

@@ -30,9 +30,9 @@ enum HostAdmission: Hashable {
         if let other = all.first(where: { $0.hasAddress(of: request) && !$0.isOver(for: request) }) {
             let remedy =
                 other.metadata.deletionTimestamp == nil
-                ? "leave out --name, or first run  quorate delete host \(other.metadata.name)"
+                ? "omit --name, or first run  quorate delete host \(other.metadata.name)"
                 : "run  quorate agent  without --join, and join again once `quorate get hosts` does not list it"
-            self = .refuse("the machine at \(other.spec.address) has joined as \(other.metadata.name): \(remedy)")
+            self = .refuse("the host at \(other.spec.address) has joined as \(other.metadata.name): \(remedy)")
             return
         }
         guard let known = all.first(where: { $0.metadata.name == name }) else {
@@ -46,12 +46,12 @@ enum HostAdmission: Hashable {
         } else if isDeleted {
             self = .replace(request, former: hadMembers ? known.former : nil, remark: hadMembers ? known.farewell : nil)
         } else {
-            let other = "\(name) is another machine, at \(known.spec.address)"
+            let other = "\(name) is another host, at \(known.spec.address)"
             self = .refuse(
                 known.status.ready
-                    ? "\(other), which answers: give this one another --name"
-                    : "\(other), which does not answer: if it is lost for good, run  quorate delete host \(name)  and then "
-                        + "this again; else give this one another --name")
+                    ? "\(other), which responds: give this one another --name"
+                    : "\(other), which does not respond: if it is permanently lost, run  quorate delete host "
+                        + "\(name)  and try again; otherwise give this one another --name")
         }
     }
 }
@@ -83,7 +83,7 @@ extension EtcdHost {
 
     fileprivate func remark(on request: EtcdHost, _ hadMembers: Bool) -> String? {
         guard hadMembers, self.spec.address != request.spec.address else { return nil }
-        return "its members are still reached at \(self.spec.address): they are replaced one after another"
+        return "its members are still reached at \(self.spec.address): they are replaced one at a time"
     }
 
     /// This entry under a name of its own.
@@ -96,8 +96,8 @@ extension EtcdHost {
     }
 
     fileprivate var farewell: String {
-        "the former \(self.metadata.name), at \(self.spec.address), is listed as \(self.former.metadata.name) until it answers "
-            + "and its members are stopped"
+        "the former \(self.metadata.name), at \(self.spec.address), is listed as \(self.former.metadata.name) "
+            + "until it responds and its members are stopped"
     }
 }
 

@@ -74,7 +74,9 @@ package struct AgentClient: AgentCalls {
         guard let message = AgentMessage(received: body) else {
             // The agent's server has no connection for another client, and says so in words.
             if [.tooManyRequests, .serviceUnavailable].contains(response.status) {
-                let reason = String(decoding: body.prefix(300), as: UTF8.self).split(separator: "\n").first ?? "it is full"
+                let reason =
+                    String(decoding: body.prefix(300), as: UTF8.self).split(separator: "\n").first
+                    ?? "it has too many connections"
                 throw RuntimeError(.unreachable, "the agent refuses the request: \(reason)")
             }
             throw RuntimeError(.other, "the server there is not an agent: status \(response.status.code)")
@@ -85,7 +87,7 @@ package struct AgentClient: AgentCalls {
 
     private func explain(_ error: any Error) -> RuntimeError {
         if let error = error as? RuntimeError { return error }
-        return RuntimeError(.unreachable, "the agent at \(self.address) does not answer: \(Self.reason(error))")
+        return RuntimeError(.unreachable, "the agent at \(self.address) does not respond: \(Self.reason(error))")
     }
 
     private static func reason(_ error: any Error) -> String {
@@ -93,7 +95,7 @@ package struct AgentClient: AgentCalls {
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { Self.reason($0.error) } ?? "\(error.host) is unknown"
         case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
-        case let error as HTTPClientError where [.connectTimeout, .deadlineExceeded].contains(error): "it takes too long"
+        case let error as HTTPClientError where [.connectTimeout, .deadlineExceeded].contains(error): "the request timed out"
         case let error as HTTPClientError where error == .remoteConnectionClosed: "it closed the connection"
         default: "\(error)"
         }

@@ -38,7 +38,7 @@ extension HostAuthority: Registrar {
         let host = request.host ?? address
         let name = request.name.lowercased()
         guard isLabel(name, isLowercase: true) else {
-            throw RuntimeError(.refused, "\(name) is not a name for a machine: --name takes letters, digits and -")
+            throw RuntimeError(.refused, "\(name) is not a name for a host: --name takes letters, digits and -")
         }
         let certificate = try await self.certificate(for: name, at: host, publicKey: request.publicKey)
         var object = EtcdHost(

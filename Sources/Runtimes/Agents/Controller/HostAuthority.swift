@@ -49,7 +49,7 @@ public final class HostAuthority: AgentIssuer {
         if let own = self.own.withLock(\.self), own.renewAt > now { return (own.certificate, own.certificate, own.authority) }
         guard let signer = try await self.knownSigner() else {
             throw RuntimeError(
-                .refused, "the certificate authority for machines is missing: its record is gone from the controller's store")
+                .refused, "the CA for hosts is missing: its record is gone from the controller's state store")
         }
         let ends = min(now + .seconds(86_400), signer.facts.ends)
         let certificate = try Self.made { () throws(CertificateError) in
@@ -71,7 +71,7 @@ public final class HostAuthority: AgentIssuer {
     private func record() async throws(RuntimeError) -> AuthorityRecord? {
         let key = AuthorityRecord(cluster: Self.context).storeKey
         do throws(ObjectStoreError) { return try await self.objects.get(AuthorityRecord.self, key: key) } catch {
-            throw RuntimeError(.other, "the authority of machines: \(error)")
+            throw RuntimeError(.other, "the CA of hosts: \(error)")
         }
     }
 
@@ -97,7 +97,7 @@ public final class HostAuthority: AgentIssuer {
                 certificate: made.certificate, key: secrets.seal(made.privateKey, for: Self.context), signsSince: now.seconds)
         ]
         do throws(ObjectStoreError) { _ = try await self.objects.create(record) } catch {
-            guard error.code == .alreadyExists else { throw RuntimeError(.other, "the authority of machines: \(error)") }
+            guard error.code == .alreadyExists else { throw RuntimeError(.other, "the CA of hosts: \(error)") }
             return try await self.signer()
         }
         return made

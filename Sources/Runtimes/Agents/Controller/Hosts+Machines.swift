@@ -42,12 +42,12 @@ extension Hosts {
                 self.state.withLock { $0.term = earlier + term }
                 break
             } catch {
-                self.log.warning("the machines cannot be called yet: \(error)")
+                self.log.warning("the hosts cannot be contacted yet: \(error)")
                 try? await self.clock.sleep(for: Self.interval)
             }
         }
         while !Task.isCancelled {
-            do throws(RuntimeError) { try await self.look() } catch { self.log.warning("the machines are not known: \(error)") }
+            do throws(RuntimeError) { try await self.look() } catch { self.log.warning("the hosts are not known: \(error)") }
             for machine in self.state.withLock({ Array($0.machines.values) }) { await self.report(machine) }
             try? await self.clock.sleep(for: Self.interval)
         }
@@ -68,7 +68,7 @@ extension Hosts {
         let objects = self.state.withLock { $0.objects }
         let listed: [EtcdHost]
         do { listed = try await objects.list(EtcdHost.self).items } catch {
-            throw RuntimeError(.other, "cannot read from the store which machines joined: \(error)")
+            throw RuntimeError(.other, "cannot read the joined hosts from the state store: \(error)")
         }
         guard !listed.isEmpty else {
             return self.state.withLock { ($0.machines, $0.lookedAt) = ([:], self.clock.uptime()) }
@@ -108,7 +108,7 @@ extension Hosts {
         guard !machine.host.metadata.isHeldByOthers,
             (try? await objects.finish(machine.host, at: self.clock.now())) != nil
         else { return }
-        self.log.notice("\(name) has no members any more, and is forgotten")
+        self.log.notice("\(name) has no members left, and is removed")
         _ = try? await self.link(to: name).ask(.dismiss, of: nil, as: Done.self)
     }
 

@@ -54,7 +54,7 @@ extension Hosts {
             for machine in due {
                 group.addTask {
                     guard let link = try? self.link(to: machine) else {
-                        return (machine, RuntimeError(.unreachable, "\(machine) was forgotten meanwhile"))
+                        return (machine, RuntimeError(.unreachable, "\(machine) was removed in the meantime"))
                     }
                     do throws(RuntimeError) {
                         let call = AgentCall.keep(record: record)

@@ -15,7 +15,7 @@ extension Hosts {
         _ process: FoundProcess, as member: String, of cluster: RuntimeConfiguration
     ) async throws(RuntimeError) -> MemberLocation {
         guard let host = process.host else {
-            throw RuntimeError(.refused, "\(process.name) does not run on a machine that has joined")
+            throw RuntimeError(.refused, "\(process.name) does not run on a joined host")
         }
         let place = try await self.link(to: host).takeOver(process, as: member, of: cluster)
         _ = try await self.members(of: cluster, on: host, answers: true, acts: true)

@@ -71,7 +71,7 @@ public final class Hosts: Runtime {
     /// - Parameter machine: By its name.
     func link(to machine: String) throws(RuntimeError) -> AgentLink {
         let (client, term) = self.state.withLock { ($0.machines[machine]?.client, $0.term) }
-        guard let client else { throw RuntimeError(.refused, "no machine \(machine) has joined") }
+        guard let client else { throw RuntimeError(.refused, "no host \(machine) has joined") }
         return AgentLink(name: machine, client: client, term: term) { reason in
             self.state.withLock { $0.machines[machine]?.failure = reason }
         }
@@ -89,7 +89,7 @@ public final class Hosts: Runtime {
             }.map { (name: $0.host, answers: state.machines[$0.host].map { $0.failure == nil } ?? false) }
         }
         guard let machine = found.first(where: \.answers) ?? found.first else {
-            throw RuntimeError(.refused, "\(member) has no place on any machine")
+            throw RuntimeError(.refused, "\(member) is not provisioned on any host")
         }
         return machine.name
     }
@@ -212,7 +212,7 @@ public final class Hosts: Runtime {
                 state.unstored.remove(key)
             }
         } catch {
-            self.log.warning("the places on \(machine) could not be stored: \(error)")
+            self.log.warning("the member locations on \(machine) could not be stored: \(error)")
         }
     }
 
@@ -250,7 +250,7 @@ public final class Hosts: Runtime {
     public func provision(
         _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
     ) async throws(RuntimeError) -> MemberLocation {
-        guard let host else { throw RuntimeError(.refused, "\(member) needs a machine") }
+        guard let host else { throw RuntimeError(.refused, "\(member) needs a host") }
         let place = try await self.link(to: host).provision(member, of: cluster, security: security)
         _ = try await self.members(of: cluster, on: host, answers: true, acts: true)
         return place

@@ -15,7 +15,7 @@ public struct HostsDisk: Disk {
 
     private func files(of place: HostPath) throws(DiskError) -> any RemoteFiles {
         guard let files = self.remote.first(where: { $0.has(place.host) }) else {
-            throw .unread(place, "nothing of the name \(place.host) is known")
+            throw .unread(place, "the host \(place.host) is unknown")
         }
         return files
     }

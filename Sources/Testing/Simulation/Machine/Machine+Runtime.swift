@@ -132,7 +132,7 @@ extension Machine: Runtime {
             else { continue }
             return try ClusterToJoin.match(configuration, clusterID: process.clusterID, members)
         }
-        throw MemberError(.network, "no member of the cluster to join answers")
+        throw MemberError(.network, "no member of the cluster to join responds")
     }
 
     func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) throws(RuntimeError) {
@@ -177,7 +177,7 @@ extension Machine: Runtime {
     func deleteData(of cluster: RuntimeConfiguration) throws(RuntimeError) {
         let own = self.places.values.filter { $0.owner == cluster.key }
         guard !own.contains(where: { $0.process?.isUp == true }) else {
-            throw RuntimeError(.refused, "a member still runs: stop all members of \(cluster.name) first")
+            throw RuntimeError(.refused, "a member is still running: stop all members of \(cluster.name) first")
         }
         for place in own { self.places[place.place.name] = nil }
         try RuntimeError.onDisk { () throws(DiskError) in try self.disk.removeTree(cluster.dataDirectory) }

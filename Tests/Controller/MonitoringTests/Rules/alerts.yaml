@@ -172,5 +172,5 @@ tests:
     - exp_labels: {severity: warning, source: members, namespace: shop, cluster: SlowLog, instance: x}
       exp_annotations:
         summary: "shop/SlowLog: x takes 1.019s to make its log durable."
-        description: "Start a controller: it says which member is the cause, and what helps."
+        description: "Start a controller: it reports which member is the cause, and the fix."
         runbook_url: "docs/troubles.md#slowlog"

@@ -32,7 +32,7 @@ extension APIServer {
         let request = needed.map { "needs \($0) healthy pods and has \(healthy) currently" } ?? "found no controllers"
         throw Refusal(
             429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.",
-            causes: [.init(reason: "DisruptionBudget", message: "The disruption budget \(budget.name) \(request)")])
+            causes: [.init(reason: "DisruptionBudget", message: "The PodDisruptionBudget \(budget.name) \(request)")])
     }
 
     private func selects(_ budget: Node, _ pod: Node) -> Bool {

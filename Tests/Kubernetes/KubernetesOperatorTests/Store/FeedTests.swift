@@ -59,7 +59,7 @@ import YAML
             #expect(cluster.spec.replicas == 3)
             let refusal = try #require(cluster.metadata.annotations[SpecRefusal.annotation])
             #expect(refusal.contains("spec.maintenance.defragmentation.schedule"))
-            #expect(refusal.hasSuffix("What runs stays as it was until the spec is right."))
+            #expect(refusal.hasSuffix("The running cluster is unchanged until the spec is fixed."))
         }
         await desk.pushed.mend()
         let event = try #require(desk.server.objects(.event, "default").first)

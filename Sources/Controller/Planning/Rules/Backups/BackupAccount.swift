@@ -29,7 +29,7 @@ package enum BackupAccount {
             // The command knows the default namespace alone.
             report.newestCommand = nil
             for place in report.stretches.indices { report.stretches[place].command = "" }
-            report.notes.append("in this namespace, an EtcdRestore of it restores the cluster")
+            report.notes.append("in this namespace, create an EtcdRestore from it to restore the cluster")
             return report
         }
         return report
@@ -107,7 +107,7 @@ package enum BackupAccount {
             report.snapshots[place].keptUntil = nil
         }
         report.notes.append(
-            "\(damage.snapshot) is damaged: nothing is removed before a newer snapshot has proven to be good")
+            "\(damage.snapshot) is damaged: no snapshot is removed until a newer one has been verified")
     }
 
     /// The snapshot that is taken next, as far as retention looks at it.
@@ -171,11 +171,11 @@ package enum BackupAccount {
         } else if backup.suspend {
             report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
         } else if backup.schedule == nil {
-            report.notes.append("spec.backup.schedule is missing: snapshots are taken by hand only")
+            report.notes.append("spec.backup.schedule is missing: snapshots are taken only on request")
         }
         if backup.archive == nil {
             report.notes.append(
-                "spec.backup.archive is missing: what is written after a snapshot can be restored only once the next is taken")
+                "spec.backup.archive is missing: writes after a snapshot cannot be restored until the next snapshot")
         } else if let problem = builder.archiveProblem {
             report.notes.append(problem.message)
         }

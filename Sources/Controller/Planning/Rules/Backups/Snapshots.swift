@@ -20,7 +20,7 @@ extension DecisionBuilder {
         if let running = self.jobs[.snapshot]?.action {
             for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
                 self.block(
-                    "Snapshot \(request.metadata.name)", "\(running.description) is running", until: "it is done",
+                    "Snapshot \(request.metadata.name)", "\(running.description) is running", until: "it completes",
                     isTransient: true)
             }
             return nil
@@ -107,7 +107,7 @@ extension DecisionBuilder {
             self.event("SnapshotFailed", "\(pending.metadata.name): \(failure.message)", .warning)
             return self.wait("Snapshot \(pending.metadata.name) failed.")
         }
-        let failure = self.memory.failures[action.retryID].map { "\($0.message); it is tried again" }
+        let failure = self.memory.failures[action.retryID].map { "\($0.message); it will be retried" }
         let isNews = pending.status.phase != .inProgress || !pending.status.reason.isEmpty
         if isNews || failure.map({ $0 != pending.status.message }) ?? false {
             pending.status.phase = .inProgress
@@ -116,7 +116,8 @@ extension DecisionBuilder {
             self.write(pending)
         }
         return self.act(
-            action, why: "Snapshot \(pending.metadata.name) was asked for; reading it from \(source.name) costs least.",
+            action,
+            why: "Snapshot \(pending.metadata.name) was requested; \(source.name) is the cheapest member to read it from.",
             yielding: true)
     }
 
@@ -153,7 +154,7 @@ extension DecisionBuilder {
         snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
         self.write(snapshot)
         let missed = due.missed > 0 ? " (\(due.missed) earlier runs were missed)" : ""
-        return self.wait("The snapshot of \(due.time) is due\(missed).", for: .milliseconds(10))
+        return self.wait("The snapshot scheduled for \(due.time) is due\(missed).", for: .milliseconds(10))
     }
 
     /// Always the same for one run, so that a crash does not take it twice. When the clock was set back, a run of the same
@@ -193,8 +194,8 @@ extension DecisionBuilder {
         guard let name else { return .utc }
         if let rules = self.input.zones[name] { return rules }
         self.block(
-            action, "\(field).timeZone: this machine does not know the time zone \(name)",
-            until: "the spec names one that it knows, or its zone database (tzdata) has it")
+            action, "\(field).timeZone: this host does not have the time zone \(name)",
+            until: "the spec names a known time zone, or tzdata is installed")
         return nil
     }
 
@@ -223,12 +224,13 @@ extension DecisionBuilder {
         // Only the archive shows which snapshots a recovery window begins with.
         if !old.isEmpty, let failure = self.input.observed.archives.failure {
             self.block(
-                "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be: it is tried again",
+                "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be listed; this is retried",
                 isTransient: true)
         }
         guard self.input.observed.archives.isCurrent else { return nil }
         guard !old.isEmpty else { return nil }
         return self.act(
-            .removeSnapshots(old), why: "The retention rule keeps \(verdicts.count - old.count) others.", yielding: true)
+            .removeSnapshots(old), why: "The retention policy keeps \(verdicts.count - old.count) other snapshots.",
+            yielding: true)
     }
 }

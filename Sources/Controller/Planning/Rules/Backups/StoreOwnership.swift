@@ -18,7 +18,7 @@ extension DecisionBuilder {
     mutating func waitForBackupStore() -> RuleResult? {
         guard let wait = self.emptyStartObstacle else { return nil }
         self.block("Bootstrap", wait.why, until: wait.until)
-        return self.wait("\(self.name) does not start empty: \(wait.why).", for: Self.steadyInterval)
+        return self.wait("\(self.name) will not start empty: \(wait.why).", for: Self.steadyInterval)
     }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
@@ -26,7 +26,7 @@ extension DecisionBuilder {
         guard let wait = self.emptyStartObstacle else { return nil }
         if let problem = self.ownershipProblem { return problem }
         guard self.storeProblem != nil else { return nil }
-        return ("BackupStoreUnreadable", "\(self.name) does not start empty: \(wait.why). It starts when \(wait.until).")
+        return ("BackupStoreUnreadable", "\(self.name) will not start empty: \(wait.why). It starts when \(wait.until).")
     }
 
     /// Whether the next step of a new cluster would be to create members without data.
@@ -44,15 +44,15 @@ extension DecisionBuilder {
         switch observed.snapshots?.conflict {
         case .otherCluster(let uid)?:
             return (
-                "\(self.storePath) has the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
-                "you choose. \(self.choices(insteadOf: uid))"
+                "\(self.storePath) holds the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
+                "you decide. \(self.choices(insteadOf: uid))"
             )
         case .unknown(let reason)?: failure = reason
         default: break
         }
         return failure.map { failure in
             (
-                "its backup store may have the backups of a lost cluster, and cannot be read: \(failure)",
+                "its backup store cannot be read, and may hold the backups of a lost cluster: \(failure)",
                 "the store can be read, or spec.backup is removed until then"
             )
         }
@@ -77,18 +77,18 @@ extension DecisionBuilder {
     var ownershipProblem: StoreNotice? {
         guard let conflict = self.input.observed.snapshots?.conflict else { return nil }
         if case .otherCluster = conflict, let wait = self.emptyStartObstacle {
-            return ("ExistingBackups", "\(self.name) does not start empty: \(wait.why). It waits until \(wait.until)")
+            return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
         }
         let stopped = "No backups are written to \(self.storePath): \(conflict)."
-        let elsewhere = "Give this cluster a store of its own in spec.backup.store"
+        let elsewhere = "Give this cluster its own store in spec.backup.store"
         func supersede(_ uid: String) -> String {
             "\(stopped) \(elsewhere); or, to take this one over, set spec.backup.supersedes: \(uid)"
         }
         switch conflict {
         case .laterTerm, .superseded:
             let takeBack =
-                "; or, to take this one back, stop the other controller and restart this one once with --recover --approve "
-                + "--clusters \(self.cluster.metadata.uid)"
+                "; or, to reclaim this store, stop the other controller and restart this one once with --recover "
+                + "--approve --clusters \(self.cluster.metadata.uid)"
             return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.runtime.usesSecrets ? "." : takeBack)")
         case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
         case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))

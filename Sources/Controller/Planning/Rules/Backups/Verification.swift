@@ -65,7 +65,7 @@ extension DecisionBuilder {
         guard !old.isEmpty, let known = self.status.backup.verification else { return old }
         if let damage = known.damage {
             self.block(
-                "Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has proven to be good", isTransient: true
+                "Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has been verified", isTransient: true
             )
             return []
         }
@@ -90,7 +90,7 @@ extension DecisionBuilder {
         }
         return self.act(
             .proveSnapshot(snapshot, spec.level, order: order),
-            why: "A snapshot is verified, to be sure that it can be restored.",
+            why: "A snapshot is due to be verified.",
             yielding: true)
     }
 

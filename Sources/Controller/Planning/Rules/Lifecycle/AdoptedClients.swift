@@ -11,7 +11,7 @@ extension AdoptionStatus {
         guard !self.clientsLeft.isEmpty else { return nil }
         let (named, more) = (self.clientsLeft.prefix(5), self.clientsLeft.count - 5)
         let names = named.joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
-        return "\(names) \(self.clientsLeft.count == 1 ? "is" : "are") connected to old members alone"
+        return "\(names) \(self.clientsLeft.count == 1 ? "is" : "are") connected only to old members"
     }
 }
 
@@ -40,7 +40,7 @@ extension DecisionBuilder {
         guard let clients = self.clientsLeft else { return }
         self.event(
             "ClientsLeft",
-            "\(clients), of which \(member) is the last and is removed now. Give them the new endpoints: "
+            "\(clients). The last of those, \(member), is being removed now. Give the clients the new endpoints: "
                 + "quorate endpoints \(self.name)", .warning)
     }
 }

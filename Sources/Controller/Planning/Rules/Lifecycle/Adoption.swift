@@ -73,8 +73,8 @@ extension DecisionBuilder {
         guard self.status.adoption?.completedAt == nil else { return nil }
         guard self.status.clusterID == nil, self.operation == nil else {
             self.block(
-                Self.takeOver, "\(self.name) is a cluster of its own already",
-                until: "spec.bootstrap.adopt is taken out; another cluster can have it")
+                Self.takeOver, "\(self.name) already exists as a separate cluster",
+                until: "spec.bootstrap.adopt is removed; use a new EtcdCluster for the adoption")
             return nil
         }
         guard let seen = self.input.observed.adopted else {
@@ -83,10 +83,10 @@ extension DecisionBuilder {
         guard let membership = seen.membership, seen.failure == nil else {
             let kept = self.places.filter { $0.process?.data == .present }.map(\.name).joined(separator: ", ")
             let remedy =
-                kept.isEmpty ? "" : "; or spec.bootstrap.adopt is taken out: then \(kept) are brought back with their data"
+                kept.isEmpty ? "" : "; or spec.bootstrap.adopt is removed, which starts \(kept) again with their data"
             return self.withholdAdoption(
-                seen.failure ?? "no leader gave its member list",
-                until: "it answers at \(wanted.endpoints.joined(separator: ", "))\(remedy)")
+                seen.failure ?? "no leader returned its member list",
+                until: "it responds at \(wanted.endpoints.joined(separator: ", "))\(remedy)")
         }
         if let obstacle = self.obstacle(to: wanted, seen, membership) {
             return self.withholdAdoption(obstacle.reason, until: obstacle.until)
@@ -94,8 +94,8 @@ extension DecisionBuilder {
         let id = String(membership.clusterID, radix: 16)
         guard let approved = wanted.clusterID.flatMap({ UInt64($0, radix: 16) }), approved == membership.clusterID else {
             let reason =
-                wanted.clusterID.map { "\($0) is approved, and \(id) answers there" }
-                ?? "nobody has approved it: \(Self.message(for: seen, membership))"
+                wanted.clusterID.map { "\($0) is approved, but the cluster at the endpoints is \(id)" }
+                ?? "the adoption has not been approved: \(Self.message(for: seen, membership))"
             return self.withholdAdoption(reason, until: "spec.bootstrap.adopt.clusterID is \"\(id)\"")
         }
         return self.beginAdoption(of: wanted, seen, membership)
@@ -103,7 +103,7 @@ extension DecisionBuilder {
 
     private mutating func withholdAdoption(_ reason: String, until: String) -> RuleResult {
         self.block(Self.takeOver, reason, until: until)
-        return self.wait("The running cluster is not taken over: \(reason).", for: .seconds(1))
+        return self.wait("The running cluster is not being adopted: \(reason).", for: .seconds(1))
     }
 
     private mutating func beginAdoption(
@@ -115,8 +115,8 @@ extension DecisionBuilder {
         let id = String(membership.clusterID, radix: 16)
         (self.status.clusterID, self.status.token, self.status.adoption) = (id, self.newToken(), adoption)
         self.followClients()
-        self.event("AdoptionBegan", "\(self.name) takes over the cluster \(id): \(Self.message(for: seen, membership)).")
-        return self.wait("The cluster \(id) is taken over, one member at a time.", for: .milliseconds(10))
+        self.event("AdoptionBegan", "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership)).")
+        return self.wait("The cluster \(id) is being adopted, one member at a time.", for: .milliseconds(10))
     }
 
     /// `3 members (a, b, c) with etcd 3.5.1`
@@ -133,10 +133,10 @@ extension DecisionBuilder {
         to wanted: AdoptSpec, _ seen: AdoptedObservation, _ membership: ObservedMembership
     ) -> (reason: String, until: String)? {
         if seen.alarms.contains(where: { $0.alarm == .corrupt }) {
-            return ("its members raised the alarm CORRUPT: their data differs", "the alarm is over")
+            return ("its members raised a CORRUPT alarm: their data differs", "the alarm is disarmed")
         }
         if seen.alarms.contains(where: { $0.alarm == .noSpace }) {
-            return ("its members raised the alarm NOSPACE", "it has space again, and the alarm was disarmed")
+            return ("its members raised a NOSPACE alarm", "space is freed and the alarm is disarmed")
         }
         let listed = Set(membership.members.flatMap(\.peerURLs).map { String($0.address) })
         let others = self.input.observed.processes.filter { process in
@@ -145,7 +145,7 @@ extension DecisionBuilder {
         if let other = others.first {
             return (
                 "\(other.place.name) has data of another cluster, in \(other.place.dataDirectory)",
-                "that directory was moved away, or the cluster is adopted by another name"
+                "that directory is moved away, or the cluster is adopted under another name"
             )
         }
         if wanted.inPlace, let obstacle = self.obstacleToReturn { return (obstacle, "that is done") }
@@ -156,9 +156,11 @@ extension DecisionBuilder {
         }
         let newest = members.compactMap { EtcdLevel($0.version) }.max()
         if let newest, newest > self.spec.engine.level {
-            return ("its members run etcd \(newest), and spec.engine names an earlier one", "spec.engine.version is \(newest)")
+            return (
+                "its members run etcd \(newest), but spec.engine names an earlier version", "spec.engine.version is \(newest)"
+            )
         }
-        if let refusal = self.spec.engine.refusal(of: members) { return (refusal, "spec.engine names another") }
+        if let refusal = self.spec.engine.refusal(of: members) { return (refusal, "spec.engine is changed") }
         let least = StorageSpec.leastQuota(forDatabaseOf: seen.members.compactMap { $0.status?.dbSize }.max() ?? 0)
         if self.spec.storage.quota < least {
             return (
@@ -167,15 +169,16 @@ extension DecisionBuilder {
             )
         }
         if wanted.inPlace, !self.runtime.allowsUnmanagedMembers {
-            return ("members in pods cannot stay where others started them", "spec.bootstrap.adopt.inPlace is false")
+            return ("in-place adoption is not possible for members in pods", "spec.bootstrap.adopt.inPlace is false")
         }
         let speaksTLS = membership.members.flatMap(\.peerURLs).contains { $0.hasPrefix("https://") }
         let isBelieved = self.spec.tls.map { $0.peer != nil || wanted.namesAuthority } ?? false
         return speaksTLS && !isBelieved
             ? (
-                "its members speak TLS with each other, and would not trust new ones",
-                "the spec has tls, and bootstrap.adopt.\(self.runtime.usesSecrets ? "authoritySecret" : "authority") "
-                    + "names the authority of its certificates"
+                "its members use peer TLS, and would not trust new members",
+                "the spec has tls, and "
+                    + "bootstrap.adopt.\(self.runtime.usesSecrets ? "authoritySecret" : "authority") names the CA of its "
+                    + "certificates"
             ) : nil
     }
 }
@@ -215,8 +218,8 @@ extension DecisionBuilder {
         guard self.mayRemove(next) else { return nil }
         let remedy =
             self.status.adoption?.members.contains { $0.removedAt != nil } == true
-            ? "a person removes the members with the wrong data: quorate pause \(self.name), then etcdctl member remove"
-            : "spec.bootstrap.adopt is taken out, which removes the new members again"
+            ? "you remove the members with the wrong data: quorate pause \(self.name), then etcdctl member remove"
+            : "spec.bootstrap.adopt is removed, which removes the new members again"
         if next.isHealthy, case .notYet(let turn) = self.requireMatchingData(for: Self.takeOver, remedy: remedy) { return turn }
         return self.removeAdopted(next)
     }
@@ -241,7 +244,7 @@ extension DecisionBuilder {
         if isLast { self.warnOfClientsLeft(at: member.name) }
         self.begin(
             .removeMember(member.name, id: nil, isReplaced: false), step: .removeMember,
-            intent: "Take the cluster over: remove \(member.name)."
+            intent: "Adopt the cluster: remove \(member.name)."
                 + (isLast ? self.clientsLeft.map { " \($0)." } ?? "" : ""))
         return self.continueRemoval()
     }
@@ -269,9 +272,9 @@ extension DecisionBuilder {
         self.status.adoption?.completedAt = now
         self.event(
             "AdoptionCompleted",
-            "Every member of the cluster \(self.status.clusterID ?? "") is one of \(self.name). spec.bootstrap.adopt has done "
-                + "its work.")
-        return self.wait("The cluster was taken over.", for: .milliseconds(10))
+            "Every member of the cluster \(self.status.clusterID ?? "") is now managed by \(self.name). The "
+                + "adoption is complete.")
+        return self.wait("The cluster was adopted.", for: .milliseconds(10))
     }
 
     /// What becomes of the member that was just removed, if it was an old one: for an event.
@@ -282,8 +285,8 @@ extension DecisionBuilder {
         // What starts it again is told that it is no member any more, and ends it.
         let fate =
             self.runtime.reschedulesMembers
-            ? "its process ends, also when its pod starts it again, and its data stays where it is"
-            : "its process ends, and its data stays where it is"
+            ? "its process exits, even if its pod restarts it, and its data is left in place"
+            : "its process exits, and its data is left in place"
         return "\(fate). To bring it back, move that data away, then: \(former.returnCommand)"
     }
 
@@ -297,25 +300,25 @@ extension DecisionBuilder {
         if let next = ranked.first(where: { $0.name != self.view.leader }) ?? ranked.first {
             self.begin(
                 .removeMember(next.name, id: nil, isReplaced: false), step: .removeMember,
-                intent: "Leave the cluster again, since spec.bootstrap.adopt was taken out: remove \(next.name).")
+                intent: "Leave the adopted cluster, since spec.bootstrap.adopt was removed: remove \(next.name).")
             return self.continueRemoval()
         }
-        guard self.places.isEmpty else { return self.wait("Waiting for the places of former members to be cleared.") }
+        guard self.places.isEmpty else { return self.wait("Waiting for the directories of former members to be cleared.") }
         self.event(
             "AdoptionWithdrawn", "The cluster \(self.status.clusterID ?? "") has only its original members again.")
         let now = self.now
         self.status.adoption?.withdrawnAt = now
         self.status.clusterID = nil
         self.status.token = nil
-        return self.wait("The cluster is no longer taken over.", for: .milliseconds(10))
+        return self.wait("The adoption was withdrawn.", for: .milliseconds(10))
     }
 
     /// Makes no new, empty cluster of one whose adoption was taken back.
     private mutating func stayWithdrawn() -> RuleResult? {
         guard self.status.clusterID == nil, self.status.adoption?.withdrawnAt != nil, self.operation == nil else { return nil }
         self.block(
-            Self.takeOver, "spec.bootstrap.adopt was taken out, and the members of \(self.name) left that cluster again",
-            until: "it is put back; or delete \(self.name), and make it anew")
+            Self.takeOver, "spec.bootstrap.adopt was removed, and the members of \(self.name) have left that cluster",
+            until: "it is added again; or delete \(self.name) and create it again")
         return self.wait("The cluster has no members, since the adoption was withdrawn.", for: Self.steadyInterval)
     }
 
@@ -331,8 +334,8 @@ extension DecisionBuilder {
             let isLost = own.allSatisfy { !$0.isRunning || $0.response?.leader == 0 }
             if isLost, self.memory.absences.quorum ?? .zero >= self.spec.recovery.quorumLossWaitFor { return nil }
             self.block(
-                "Delete", "the adopted cluster shows no quorum, so its new members cannot leave it",
-                until: "its old members answer")
+                "Delete", "the adopted cluster has no visible quorum, so the new members cannot leave it",
+                until: "its old members respond")
             return self.startMembers() ?? self.wait("Waiting for the adopted cluster.", for: .seconds(1))
         }
         // Beside one that is down no healthy one can leave.
@@ -342,7 +345,7 @@ extension DecisionBuilder {
         if next.name == self.view.leader, let turn = self.moveLeaderAway(from: next) { return turn }
         return self.act(
             .removeMember(member: next.name, id: id, via: self.view.endpoints),
-            why: "The cluster was deleted before it was taken over: its old members keep it.")
+            why: "The cluster was deleted before the adoption was complete. Its old members keep running.")
     }
 }
 
@@ -354,31 +357,30 @@ extension DecisionBuilder {
         guard let adoption = self.status.activeAdoption, self.view.membershipKnown else { return nil }
         if let change = self.foreignChange(since: adoption) {
             return (
-                "somebody else changed the members of the cluster: \(change)",
-                "the members are as before; or, to accept the change: quorate pause \(self.name), then quorate resume "
-                    + "\(self.name)"
+                "the cluster's membership was changed by someone else: \(change)",
+                "the change is reverted; or, to accept it: quorate pause \(self.name), then quorate resume \(self.name)"
             )
         }
         guard let wanted = self.spec.bootstrap?.adopt else {
             let taken = self.view.listed.filter { self.wasTakenOver($0) }.map(\.name)
             guard taken.isEmpty else {
                 return (
-                    "spec.bootstrap.adopt was taken out after \(taken.joined(separator: ", ")) had been taken over in place",
-                    "it is put back"
+                    "spec.bootstrap.adopt was removed after \(taken.joined(separator: ", ")) had been adopted in place",
+                    "it is added again"
                 )
             }
             let gone = adoption.members.filter { $0.removedAt != nil }.map(\.name)
             guard !gone.isEmpty else { return nil }
             return (
-                "spec.bootstrap.adopt was taken out after \(gone.joined(separator: ", ")) had left the cluster",
-                "it is put back"
+                "spec.bootstrap.adopt was removed after \(gone.joined(separator: ", ")) had left the cluster",
+                "it is added again"
             )
         }
         // Nobody knows then how the old members are: they are not taken for dead ones.
-        if let failure = self.accessFailure, !self.view.adopted.isEmpty { return (failure, "that is put right") }
+        if let failure = self.accessFailure, !self.view.adopted.isEmpty { return (failure, "that is fixed") }
         let id = self.status.clusterID ?? ""
         guard let approved = wanted.clusterID, UInt64(approved, radix: 16) == UInt64(id, radix: 16) else {
-            return ("it is not approved any more", "spec.bootstrap.adopt.clusterID is \"\(id)\"")
+            return ("it is no longer approved", "spec.bootstrap.adopt.clusterID is \"\(id)\"")
         }
         return nil
     }
@@ -451,8 +453,11 @@ extension DecisionBuilder {
         else { return false }
         if !self.openRestores.isEmpty {
             self.block(
-                "Restore", "\(self.name) takes over a running cluster, whose old members would go on beside the restored data",
-                until: "every old member was replaced; a new cluster can have the data now, by its spec.bootstrap.restore",
+                "Restore",
+                "\(self.name) is adopting a running cluster, whose old members would keep running next to the "
+                    + "restored data",
+                until: "every old member has been replaced; to use the data now, create a new cluster with "
+                    + "spec.bootstrap.restore",
                 isTransient: true)
         }
         return true
@@ -462,10 +467,10 @@ extension DecisionBuilder {
     mutating func waitForAdopted() -> RuleResult? {
         guard self.isAdopting, !self.view.isQuorate else { return nil }
         let silent = self.view.members.filter { $0.isAdopted && !$0.isHealthy }.map(\.name)
-        let silence = silent.isEmpty ? "it has no leader that answers" : "\(silent.joined(separator: ", ")) do not answer"
+        let silence = silent.isEmpty ? "it has no reachable leader" : "\(silent.joined(separator: ", ")) do not respond"
         let reason = self.accessFailure ?? silence
         self.block(Self.takeOver, reason, until: "a majority of its members is healthy", isTransient: true)
-        return self.wait("The cluster that is being taken over shows no quorum: \(reason).", for: .seconds(1))
+        return self.wait("The cluster that is being adopted has no visible quorum: \(reason).", for: .seconds(1))
     }
 }
 

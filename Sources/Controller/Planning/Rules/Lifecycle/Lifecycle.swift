@@ -13,7 +13,8 @@ extension DecisionBuilder {
         guard self.cluster.metadata.deletionTimestamp != nil else { return nil }
         self.status.phase = .deleting
         if self.operation?.type != .delete {
-            self.begin(.delete, step: .stop, intent: "Delete the cluster; its data: \(self.spec.deletionPolicy.rawValue).")
+            self.begin(
+                .delete, step: .stop, intent: "Delete the cluster, with deletionPolicy \(self.spec.deletionPolicy.rawValue).")
         }
         if let failure = self.input.observed.runtimeFailure {
             // Each of these is stored before the first member is made.
@@ -24,7 +25,7 @@ extension DecisionBuilder {
             }
             self.block(
                 "Delete", failure,
-                until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes can be seen")
+                until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes can be listed")
             return self.wait(failure, for: .seconds(1))
         }
         // Kubernetes first takes the owner off the pods, and then removes its finalizer.
@@ -48,7 +49,7 @@ extension DecisionBuilder {
         }
         if let unsaved {
             self.event(
-                "ClaimsKept", "There is no durable last snapshot, so the members' claims are not deleted: \(unsaved).", .warning
+                "ClaimsKept", "There is no durable final snapshot, so the members' PVCs are not deleted: \(unsaved).", .warning
             )
         } else if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
             self.operation?.step = .deleteData
@@ -57,8 +58,9 @@ extension DecisionBuilder {
         self.operation?.step = .forget
         let why =
             kept.isEmpty
-            ? "Nothing of the cluster runs any more."
-            : "The cluster was deleted before all of it was taken over: \(kept.joined(separator: ", ")) run on."
+            ? "No member of the cluster is running."
+            : "The cluster was deleted before the adoption was complete. Still running: "
+                + "\(kept.joined(separator: ", "))."
         return self.act(.forget, why: why)
     }
 
@@ -88,9 +90,9 @@ extension DecisionBuilder {
         self.operation?.step = .snapshot
         guard self.view.isQuorate else {
             self.block(
-                "Delete", "\(self.userRefusal ?? "no quorum"), so no last snapshot can be taken",
+                "Delete", "\(self.userRefusal ?? "no quorum"), so no final snapshot can be taken",
                 until: "quorum is back, or deletionPolicy is Retain or Delete")
-            return self.startMembers() ?? self.wait("Waiting for quorum to take the last snapshot.", for: .seconds(1))
+            return self.startMembers() ?? self.wait("Waiting for quorum to take the final snapshot.", for: .seconds(1))
         }
         guard let leader = self.view.leader, let endpoint = self.view[leader]?.endpoint else { return self.wait("No leader.") }
         return self.act(
@@ -111,14 +113,14 @@ extension DecisionBuilder {
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
     }
 
-    private static let podsObservable = "Kubernetes lists the pods and claims"
+    private static let podsObservable = "Kubernetes lists the pods and PVCs"
 
     /// Waits while the machine cannot be read: an empty answer proves nothing.
     mutating func waitForObservation() -> RuleResult? {
         guard let failure = self.input.observed.runtimeFailure else { return nil }
         self.block(
             "Everything", failure,
-            until: self.runtime.choosesNodes ? Self.podsObservable : "the machine's processes and directories can be read")
+            until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes and directories can be read")
         return self.wait(failure, for: .seconds(1))
     }
 }

@@ -10,24 +10,24 @@ extension DecisionBuilder {
             return nil
         }
         if !self.runtime.allowsUnmanagedMembers {
-            self.block("Release", "without a controller nothing starts members in pods", until: "the order is taken back")
+            self.block("Release", "members in pods cannot start without the operator", until: "the request is withdrawn")
             return nil
         }
         // What has begun would stay half done: it goes on to its end first.
         if let operation = self.operation {
             self.block(
-                "Release", "\(operation.type.rawValue) is under way: \(operation.intent)", until: "it is done",
+                "Release", "\(operation.type.rawValue) is in progress: \(operation.intent)", until: "it completes",
                 isTransient: true)
             return nil
         }
         if self.isAdopting {
-            self.block("Release", "it is still being taken over", until: "its old members are gone, or ours")
+            self.block("Release", "it is still being adopted", until: "its old members have been removed or adopted")
             return nil
         }
         if let failure = self.input.observed.runtimeFailure {
-            self.block("Release", failure, until: "the machine's processes can be seen")
+            self.block("Release", failure, until: "the host's processes can be listed")
             return nil
         }
-        return self.act(.forget, why: "The cluster was released; its members run on.")
+        return self.act(.forget, why: "The cluster was released. Its members keep running.")
     }
 }

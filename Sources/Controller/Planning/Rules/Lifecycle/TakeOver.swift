@@ -23,10 +23,10 @@ extension DecisionBuilder {
             processes[names.removeFirst()] = process
         }
         guard missing.isEmpty else {
-            let place = self.spec.runtime.hosts == nil ? "this machine" : "the machines that joined"
+            let place = self.spec.runtime.hosts == nil ? "this host" : "the joined hosts"
             self.block(
-                Self.takeOver, "no process of \(missing.joined(separator: ", ")) is found on \(place)",
-                until: "it runs there; or spec.bootstrap.adopt.inPlace is false: then new members replace the old ones")
+                Self.takeOver, "no process of \(missing.joined(separator: ", ")) was found on \(place)",
+                until: "it runs there; or spec.bootstrap.adopt.inPlace is false, so that new members replace the old ones")
             return nil
         }
         guard obstacles.isEmpty else {
@@ -35,7 +35,7 @@ extension DecisionBuilder {
         }
         return self.act(
             .takeOver(processes: processes),
-            why: "The members of the cluster stay where they are. Their processes run on, and are \(self.name)'s from now on.")
+            why: "The members are adopted in place. Their processes keep running, and are now managed by \(self.name).")
     }
 
     /// Why members cannot be taken over again that have their places still, since they were released: systemd runs them by now.
@@ -84,7 +84,7 @@ extension DecisionBuilder {
         guard self.view.voters.count == 1, let member = self.view.voters.first, member.process?.isTakenOver == true
         else { return }
         self.block(
-            "Restart \(member.name)", "it runs as it was found, and a restart would interrupt its clients",
-            until: "it ends by itself, or a person orders it: quorate restart \(self.name)")
+            "Restart \(member.name)", "it still runs with its original command line, and a restart would interrupt its clients",
+            until: "it exits, or you request a restart: quorate restart \(self.name)")
     }
 }

@@ -33,7 +33,8 @@ extension DecisionBuilder {
         }
         guard old.revision > self.status.maintenance.lastCompactedRevision else { return nil }
         return self.act(
-            .compact(revision: old.revision, via: self.view.endpoints), why: "History older than the retention is compacted.",
+            .compact(revision: old.revision, via: self.view.endpoints),
+            why: "History older than the retention period is compacted.",
             yielding: true)
     }
 
@@ -44,7 +45,8 @@ extension DecisionBuilder {
         guard target > 1, behind >= max(1, retention / 10) else { return nil }
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < .seconds(10) { return nil }
         return self.act(
-            .compact(revision: target, via: self.view.endpoints), why: "\(behind) revisions more than the retention are kept.",
+            .compact(revision: target, via: self.view.endpoints),
+            why: "The history is \(behind) revisions longer than the retention.",
             yielding: true)
     }
 
@@ -84,7 +86,8 @@ extension DecisionBuilder {
             let id = heir.entry?.id
         {
             return self.act(
-                .moveLeader(to: heir.name, id: id, leader: endpoint), why: "\(member.name) leads and is to be defragmented.",
+                .moveLeader(to: heir.name, id: id, leader: endpoint),
+                why: "\(member.name) is the leader, and is about to be defragmented.",
                 yielding: yielding)
         }
         return self.act(.defragment(member: member.name, endpoint: endpoint), why: why, yielding: yielding)
@@ -156,8 +159,8 @@ extension DecisionBuilder {
         let raised = alarms.filter { $0.alarm == .noSpace }.map(\.memberID)
         guard !raised.isEmpty else {
             if self.operation?.type == .defragment {
-                self.event("AlarmDisarmed", "NOSPACE is over.")
-                return self.endOperation("The space alarm is over.")
+                self.event("AlarmDisarmed", "The NOSPACE alarm is cleared.")
+                return self.endOperation("The NOSPACE alarm was disarmed.")
             }
             return nil
         }
@@ -172,17 +175,17 @@ extension DecisionBuilder {
         }
         if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
             return self.act(
-                .compact(revision: self.view.revision, via: self.view.endpoints), why: "Old revisions are the first to go.")
+                .compact(revision: self.view.revision, via: self.view.endpoints), why: "Compaction frees space first.")
         }
         if self.operation?.step == .compact, !self.areCompactedRowsGone() {
-            return self.wait("Waiting for the members to remove the compacted rows.", for: .milliseconds(500))
+            return self.wait("Waiting for the members to finish the compaction.", for: .milliseconds(500))
         }
         self.mergeDefragmented()
         self.operation?.step = .defragment
         for member in self.followersFirst
         where (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle {
             guard let endpoint = member.endpoint else { continue }
-            return self.defragment(member, endpoint, why: "\(member.name) returns its free pages to the disk.")
+            return self.defragment(member, endpoint, why: "\(member.name) is defragmented to release its free pages.")
         }
         return self.disarm(raised, since: cycle)
     }

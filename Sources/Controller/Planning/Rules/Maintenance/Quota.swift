@@ -43,8 +43,8 @@ extension DecisionBuilder {
         let (wanted, quota) = (self.spec.storage.quota, self.quota)
         guard quota != wanted, !self.hasUnknownSize else { return nil }
         return (
-            "spec.storage.quota is \(StorageSpec.text(wanted)), which the largest database would fill: the cluster would "
-                + "be read-only. Members keep \(StorageSpec.text(quota))",
+            "spec.storage.quota is \(StorageSpec.text(wanted)), which the largest database would fill, making the "
+                + "cluster read-only. Members keep the quota of \(StorageSpec.text(quota))",
             "spec.storage.quota is \(StorageSpec.text(self.leastQuota)) or more, or the databases are smaller"
         )
     }

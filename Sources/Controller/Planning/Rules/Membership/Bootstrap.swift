@@ -20,7 +20,8 @@ extension DecisionBuilder {
                     return self.beginBootstrapRestore(from: restore, insteadOf: kept.map(\.name))
                 }
                 self.event(
-                    "BootstrapRestoreIgnored", "Members of \(self.name) run already: spec.bootstrap.restore is not followed.",
+                    "BootstrapRestoreIgnored",
+                    "Members of \(self.name) are already running, so spec.bootstrap.restore is ignored.",
                     .warning)
             }
             self.beginBootstrap(kept: kept.map(\.name))
@@ -37,7 +38,7 @@ extension DecisionBuilder {
         let starts = self.bootstrapStarts(names, initial, isAdoption: isAdoption)
         if !starts.isEmpty {
             self.operation?.step = .start
-            return self.act(.start(members: starts), why: "The cluster's members do not run yet.")
+            return self.act(.start(members: starts), why: "The cluster's members are not running yet.")
         }
         return self.recordClusterID(peerURLs: Set(places.map(\.peerURL)), isAdoption: isAdoption)
     }
@@ -52,7 +53,7 @@ extension DecisionBuilder {
         } else {
             self.begin(
                 .bootstrap(members: kept, isAdoption: true), step: .start,
-                intent: "Bring back the cluster whose data was kept: \(kept.joined(separator: ", ")).")
+                intent: "Restart the cluster from its retained data: \(kept.joined(separator: ", ")).")
         }
     }
 
@@ -63,7 +64,7 @@ extension DecisionBuilder {
         guard !taken.isEmpty, !isAdoption, isUntouched else { return nil }
         let others = self.takeNames(taken.count)
         self.operation?.change = .bootstrap(members: names.filter { !taken.contains($0) } + others, isAdoption: false)
-        return self.wait("\(taken.joined(separator: ", ")): something else has that name.", for: .milliseconds(10))
+        return self.wait("\(taken.joined(separator: ", ")): the name is already in use.", for: .milliseconds(10))
     }
 
     private func bootstrapStarts(_ names: [String], _ initial: [InitialMember], isAdoption: Bool) -> [MemberStart] {

@@ -58,7 +58,9 @@ extension DecisionBuilder {
     /// margin is lost.
     private mutating func moveMember() -> RuleResult? {
         for member in self.differing where !self.isCondemned(member) {
-            self.block("Replace \(member.name)", "its data differed", until: "its data is compared again, and still differs")
+            self.block(
+                "Replace \(member.name)", "its data differed from the others'",
+                until: "its data is compared again, and still differs")
         }
         guard let member = self.moving.first else { return nil }
         guard !self.hasNoFreeHost else {
@@ -66,10 +68,10 @@ extension DecisionBuilder {
             if self.isCondemned(member), self.allHealthy(toDo: "Replace \(member.name)"), self.mayRemove(member) {
                 self.begin(
                     .removeMember(member.name, id: nil, isReplaced: true), step: .removeMember,
-                    intent: "Replace \(member.name): its data differs, and no other machine is free.")
+                    intent: "Replace \(member.name): its data differs, and no other host is available.")
                 return self.continueRemoval()
             }
-            self.block("Move \(member.name)", "no other machine is free", until: self.hostRemedy)
+            self.block("Move \(member.name)", "no other host is available", until: self.hostRemedy)
             return nil
         }
         guard self.allHealthy(toDo: "Move \(member.name)") else { return nil }
@@ -79,8 +81,8 @@ extension DecisionBuilder {
     mutating func beginAddition(replacing old: String?) -> RuleResult? {
         let name = self.runtime.needsFreshNames ? self.spare ?? self.takeNames(1)[0] : self.freeName()
         let count = self.view.voters.count
-        let scaling = self.isAdopting ? "Take the cluster over" : "Scale from \(count) to \(self.spec.replicas)"
-        let intent = old.map { "Replace \($0) by \(name)." } ?? "\(scaling): add \(name)."
+        let scaling = self.isAdopting ? "Adopt the cluster" : "Scale from \(count) to \(self.spec.replicas)"
+        let intent = old.map { "Replace \($0) with \(name)." } ?? "\(scaling): add \(name)."
         self.begin(.addMember(name, replacing: old), step: .provision, intent: intent)
         return self.continueAddition(of: name, replacing: old)
     }
@@ -105,9 +107,9 @@ extension DecisionBuilder {
         if isUnwanted {
             return self.abandonAddition(of: member)
         }
-        if self.isTaken(name) { return self.endOperation("Something else has the name \(name).") }
+        if self.isTaken(name) { return self.endOperation("The name \(name) is already in use.") }
         guard let process = member?.process else {
-            if let entry = member?.entry { return self.removeLearner(name, id: entry.id, "it has no place any more") }
+            if let entry = member?.entry { return self.removeLearner(name, id: entry.id, "its directory is gone") }
             if !self.mayReturn(old), self.isHeldUpByLost(besides: old) {
                 return self.endOperation("Another member is replaced first.")
             }
@@ -120,7 +122,7 @@ extension DecisionBuilder {
             // etcd takes no new member while one is away.
             if let old, self.mayReturn(old) {
                 self.begin(
-                    .removeMember(old, id: nil, isReplaced: true), step: .removeMember, intent: "Replace \(old) by \(name).")
+                    .removeMember(old, id: nil, isReplaced: true), step: .removeMember, intent: "Replace \(old) with \(name).")
                 return self.continueRemoval()
             }
             guard self.allHealthy(toDo: "AddLearner \(name)") else {
@@ -131,13 +133,13 @@ extension DecisionBuilder {
             self.operation?.step = .addLearner
             return self.act(
                 .addLearner(member: name, peerURL: process.place.peerURL, via: self.view.endpoints),
-                why: "A new member joins as a learner, so that it cannot cost quorum.")
+                why: "A new member joins as a learner, so that quorum is not at risk.")
         }
         if process.data == .lost { return self.removeLearner(name, id: entry.id, "its data is lost") }
         // Its node may never come back, and another one takes a new member.
         let isAway = process.isUnreachable || process.pid == nil && process.data == .present
         if self.runtime.reschedulesMembers, isAway, let member, self.isOverdue(member) {
-            return self.removeLearner(name, id: entry.id, "its pod has been away for too long")
+            return self.removeLearner(name, id: entry.id, "its pod has been unavailable for too long")
         }
         // One that could never be started is kept: another would fail in the same way.
         if process.pid != nil || process.isUnreachable || process.data == .present,
@@ -145,7 +147,7 @@ extension DecisionBuilder {
         {
             if silence >= self.learnerTimeout {
                 self.memory.abandonedLearners += 1
-                return self.removeLearner(name, id: entry.id, "it has not been healthy for too long")
+                return self.removeLearner(name, id: entry.id, "it has been unhealthy for too long")
             }
             if silence >= Absences.timeout, member?.response == nil {
                 self.block(
@@ -168,7 +170,7 @@ extension DecisionBuilder {
         self.operation?.step = .start
         return self.act(
             .start(members: [self.memberStart(name, self.joinOptions(for: member))]),
-            why: "The learner \(name) does not run yet.")
+            why: "The learner \(name) is not running yet.")
     }
 
     /// Promotes a learner that is within 1,000 entries of the leader in two turns in a row. A share of the log would mean
@@ -178,7 +180,7 @@ extension DecisionBuilder {
         guard let leader = self.view.leader.flatMap({ self.view[$0]?.response }), let response = self.view[name]?.response
         else {
             self.memory.caughtUp[name] = nil
-            return self.wait("Waiting for the learner \(name) to answer.")
+            return self.wait("Waiting for the learner \(name) to respond.")
         }
         let lag = leader.raftIndex > response.raftAppliedIndex ? leader.raftIndex - response.raftAppliedIndex : 0
         guard response.leader != 0, lag <= 1_000 else {
@@ -187,26 +189,30 @@ extension DecisionBuilder {
             return self.wait("Waiting for \(name) to catch up: \(lag) entries to go.", for: .milliseconds(500))
         }
         self.memory.caughtUp[name, default: 0] += 1
-        guard self.memory.caughtUp[name, default: 0] >= 2 else { return self.wait("\(name) has caught up; looking once more.") }
+        guard self.memory.caughtUp[name, default: 0] >= 2 else {
+            return self.wait("\(name) has caught up; checking once more.")
+        }
         return self.act(
             .promote(member: name, id: id, via: self.view.endpoints), why: "\(name) has caught up (\(lag) entries behind).")
     }
 
     private mutating func completeAddition(of member: MemberView, replacing old: String?) -> RuleResult? {
         guard member.isHealthy else {
-            if member.isLost || self.isOverdue(member) { return self.endOperation("\(member.name) votes but is not healthy.") }
+            if member.isLost || self.isOverdue(member) {
+                return self.endOperation("\(member.name) is a voter, but is not healthy.")
+            }
             return self.wait("Waiting for \(member.name) to follow the leader.")
         }
         self.memory.caughtUp[member.name] = nil
         self.memory.abandonedLearners = 0
-        self.event("MemberPromoted", "\(member.name) votes now.")
+        self.event("MemberPromoted", "\(member.name) is now a voting member.")
         if let old { self.event("MemberReplaced", "\(old) was replaced by \(member.name).") }
         return self.endOperation("\(member.name) is a member.")
     }
 
     private mutating func abandonAddition(of member: MemberView?) -> RuleResult? {
-        guard let member else { return self.endOperation("No further member is wanted.") }
-        if let entry = member.entry { return self.removeLearner(member.name, id: entry.id, "no further member is wanted") }
+        guard let member else { return self.endOperation("No more members are needed.") }
+        if let entry = member.entry { return self.removeLearner(member.name, id: entry.id, "no more members are needed") }
         return self.clearPlace(member.name, label: "unwanted")
     }
 
@@ -289,14 +295,14 @@ extension DecisionBuilder {
         for member in self.view.listed where member.isLost || (!member.isHealthy && self.isOverdue(member)) {
             guard self.isOurs(member) else {
                 self.block(
-                    "Replace \(member.name)", "it is not a member that this controller made",
-                    until: "it is removed by hand: etcdctl member remove \(String(member.entry?.id ?? 0, radix: 16))")
+                    "Replace \(member.name)", "it was not created by this controller",
+                    until: "you remove it: etcdctl member remove \(String(member.entry?.id ?? 0, radix: 16))")
                 continue
             }
             if member.isAdopted, member.adopted?.isAsked == false {
                 self.block(
-                    Self.takeOver, "the state of \(member.name) is unknown: it answers at no known client URL",
-                    until: "spec.bootstrap.adopt.endpoints names one at which it answers")
+                    Self.takeOver, "the state of \(member.name) is unknown: it responds at no known client URL",
+                    until: "spec.bootstrap.adopt.endpoints has a URL at which it responds")
                 continue
             }
             // The data that it still serves would end with it: another member gets it first.
@@ -308,10 +314,10 @@ extension DecisionBuilder {
                 member.isLost
                 ? "its data is lost"
                 : member.isUnreachable
-                    ? self.unreachable(member.process?.place.host ?? "") : "it has not been healthy for too long"
+                    ? self.unreachable(member.process?.place.host ?? "") : "it has been unhealthy for too long"
             // A member that is away may come back, and then counts; one that was removed does not.
             if member.isUnreachable, self.hasNoFreeHost {
-                self.block("Replace \(member.name)", "no other machine is free", until: self.hostRemedy)
+                self.block("Replace \(member.name)", "no other host is available", until: self.hostRemedy)
                 continue
             }
             guard self.mayRemove(member) else { continue }
@@ -342,13 +348,13 @@ extension DecisionBuilder {
         let healthy = rest.filter(\.isHealthy)
         let action = "RemoveMember \(member.name)"
         guard !rest.isEmpty else {
-            self.block(action, "it is the last member", until: "there is another")
+            self.block(action, "it is the last member", until: "there is another member")
             return false
         }
         guard healthy.count >= ClusterView.quorum(of: rest.count) else {
             self.block(
-                action, "only \(healthy.count) of the \(rest.count) that would stay are healthy",
-                until: "a majority of those that stay is healthy", isTransient: true)
+                action, "only \(healthy.count) of the \(rest.count) remaining members are healthy",
+                until: "a majority of the remaining members is healthy", isTransient: true)
             return false
         }
         if member.isHealthy, !member.isLost, healthy.count < rest.count {
@@ -373,14 +379,14 @@ extension DecisionBuilder {
         // The spec may want more members by now: then this one stays.
         let isWanted = self.isAdopting ? self.staysWhileAdopting(member) : self.view.voters.count <= self.spec.replicas
         if isWanted, member.isAdopted || !isReplaced && !member.isLearner {
-            return self.endOperation("The spec wants \(name) after all.")
+            return self.endOperation("The spec requires \(name) again.")
         }
         if isReplaced, member.isHealthy, !member.isLost, !self.isCondemned(member) {
             return self.endOperation("\(name) is healthy.")
         }
         guard self.mayRemove(member) else {
-            if self.isHeldUpByLost(besides: name) { return self.endOperation("A member that is lost is replaced first.") }
-            return self.wait("Removing \(name) waits.", for: .milliseconds(500))
+            if self.isHeldUpByLost(besides: name) { return self.endOperation("A lost member is replaced first.") }
+            return self.wait("Waiting to remove \(name).", for: .milliseconds(500))
         }
         if name == self.view.leader, let turn = self.moveLeaderAway(from: member) { return turn }
         self.operation?.step = .removeMember
@@ -399,7 +405,8 @@ extension DecisionBuilder {
         else { return nil }
         self.operation?.step = .moveLeader
         return self.act(
-            .moveLeader(to: heir.name, id: id, leader: endpoint), why: "\(member.name) leads and is to be removed.")
+            .moveLeader(to: heir.name, id: id, leader: endpoint),
+            why: "\(member.name) is the leader, and is about to be removed.")
     }
 
     private mutating func completeRemoval(of name: String, isReplaced: Bool) -> RuleResult? {
@@ -432,8 +439,8 @@ extension DecisionBuilder {
         let names = foreign.joined(separator: ", ")
         self.event(
             "FormerMembersStopped",
-            "\(names) came back with their \(self.whereabouts), from before the restore. What clients wrote there since is "
-                + "not in the cluster; their data is kept aside.", .warning)
+            "\(names) came back with their \(self.whereabouts), with data from before the restore. Writes that "
+                + "clients made there since are not in the cluster. That data is moved aside.", .warning)
         return self.act(
             .stop(members: foreign, grace: .seconds(1)), why: "\(names) belong to the cluster that a restore replaced.",
             yielding: true)
@@ -446,11 +453,11 @@ extension DecisionBuilder {
             let stray = self.view.members.first(where: { $0.process != nil && $0.entry == nil && !$0.isUnreachable })
         else { return nil }
         guard self.memory.strays[stray.name] ?? 0 >= 3 else {
-            return self.wait("\(stray.name) is not a member; looking once more.", for: .milliseconds(200))
+            return self.wait("\(stray.name) is not a member; checking once more.", for: .milliseconds(200))
         }
         self.begin(
             .removeMember(stray.name, id: nil, isReplaced: false), step: .stop,
-            intent: "Clear the place of \(stray.name), which is not a member.")
+            intent: "Clean up \(stray.name), which is not a member.")
         return self.continueRemoval()
     }
 
@@ -463,7 +470,7 @@ extension DecisionBuilder {
         else { return nil }
         self.begin(
             .removeMember(stray.name, id: nil, isReplaced: false), step: .stop,
-            intent: "Clear the place of \(stray.name), which is not a member.")
+            intent: "Clean up \(stray.name), which is not a member.")
         return self.continueRemoval()
     }
 }

@@ -12,9 +12,9 @@ extension DecisionBuilder {
         if self.spec.runtime.hosts != nil {
             for member in members {
                 guard let host = self.freeHost(besides: Array(hosts.values)) else {
-                    let reason = "every member needs a machine of its own, and none is free for \(member)"
+                    let reason = "every member needs its own host, and none is available for \(member)"
                     self.block("Provision \(member)", reason, until: self.hostRemedy)
-                    return self.wait("\(member) waits for a machine.", for: .seconds(1))
+                    return self.wait("\(member) is waiting for a host.", for: .seconds(1))
                 }
                 hosts[member] = host
             }
@@ -54,7 +54,7 @@ extension DecisionBuilder {
     }
 
     var hostRemedy: String {
-        "another machine joins (quorate host token), comes back, or takes members again (quorate uncordon)"
+        "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
     }
 
     /// Whether a member's machine is to have none.

@@ -20,7 +20,7 @@ extension DecisionBuilder {
             case .empty, .present: break
             }
             if let refusal = self.startRefusal(of: member) {
-                self.block("Start \(member.name)", refusal, until: "spec.engine names another")
+                self.block("Start \(member.name)", refusal, until: "spec.engine is changed")
             } else if self.mayStart(member.name) {
                 var start = self.memberStart(member.name, self.joinOptions(for: member))
                 // A wrong flag in the spec must not keep a quorum from returning. If the last flags fail, the spec's are tried.
@@ -33,16 +33,16 @@ extension DecisionBuilder {
                 self.exitedMembers.insert(member.name)
                 let message = process.lastOutput.map { ": \($0)" } ?? ""
                 self.block(
-                    "Start \(member.name)", "it ended by itself\(message)", until: "it is started again after a pause",
+                    "Start \(member.name)", "it exited\(message)", until: "it is restarted after a backoff",
                     isTransient: true)
             }
         }
         if !starts.isEmpty {
             let names = starts.map(\.name).joined(separator: ", ")
-            return self.act(.start(members: starts), why: "\(names) should run and does not.", yielding: self.view.isQuorate)
+            return self.act(.start(members: starts), why: "Not running: \(names).", yielding: self.view.isQuorate)
         }
         // The other rules go on meanwhile, unless quorum is lost.
-        if waiting && !self.view.isQuorate { return self.wait("Waiting to start members again.", for: .milliseconds(500)) }
+        if waiting && !self.view.isQuorate { return self.wait("Waiting to restart members.", for: .milliseconds(500)) }
         return nil
     }
 
@@ -123,7 +123,7 @@ extension DecisionBuilder {
             : due.contains { self.hasOtherOptions($0) } ? "Restart with new options" : Self.restartOrdered
         if changesEngine, let refusal = self.versionRefusal ?? self.input.observed.engineRefusal {
             self.block(
-                what, refusal, until: "\(self.versionRefusal == nil ? "that is fixed, or " : "")spec.engine names another")
+                what, refusal, until: "\(self.versionRefusal == nil ? "that is fixed, or " : "")spec.engine is changed")
             return nil
         }
         let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnreachable }
@@ -143,7 +143,7 @@ extension DecisionBuilder {
                 isTransient: true)
             return nil
         }
-        let remedy = "a person sets spec.engine to the engine with the right data, and runs: quorate restart \(self.name)"
+        let remedy = "you set spec.engine to the engine with the correct data, and run: quorate restart \(self.name)"
         if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
             // A requested restart goes ahead once the result is known: it is the way back, too.
             due = turn == nil ? due.filter { self.isRestartRequested($0) } : []
@@ -159,18 +159,19 @@ extension DecisionBuilder {
         if let url = self.newPeerURL(of: next), let id = next.entry?.id {
             return self.act(
                 .updatePeerURL(member: next.name, id: id, peerURL: url, via: self.view.endpoints),
-                why: "The others are to reach \(next.name) there once it was restarted.")
+                why: "The other members will use this URL once \(next.name) has restarted.")
         }
         let heir = self.view.voters.first { $0.name != next.name }
         if next.name == self.view.leader, let heir, let id = heir.entry?.id, let endpoint = next.endpoint {
             return self.act(
-                .moveLeader(to: heir.name, id: id, leader: endpoint), why: "\(next.name) leads and is to be restarted.")
+                .moveLeader(to: heir.name, id: id, leader: endpoint),
+                why: "\(next.name) is the leader, and is about to be restarted.")
         }
         if let start = self.shorteningStart(of: next) {
             return self.act(
                 .restart(member: start, changes: Self.shortening, grace: .seconds(5)),
-                why: "etcd \(self.spec.engine.level) does not read what members of 3.5 wrote into the log. \(next.name) takes "
-                    + "a snapshot of its state, and begins after it.")
+                why: "etcd \(self.spec.engine.level) cannot read WAL entries that 3.5 wrote. \(next.name) takes a "
+                    + "Raft snapshot, so that they are not replayed.")
         }
         return self.restart(next, with: self.wantedEngine)
     }
@@ -183,14 +184,15 @@ extension DecisionBuilder {
             if self.runsOtherEngine(member), start.engine == self.wantedEngine {
                 (
                     "as \(self.engineDescription)",
-                    "\(member.name) runs \(self.message(of: member)); the spec says \(self.engineDescription). Its data stays."
+                    "\(member.name) runs \(self.message(of: member)), and the spec requires "
+                        + "\(self.engineDescription). Its data is kept."
                 )
             } else if self.hasOtherOptions(member) {
-                ("with new options", "\(member.name) is restarted with the options of the spec.")
+                ("with new options", "The options of \(member.name) differ from the spec.")
             } else if self.runsOldProgram(member) == true {
-                ("as ordered", "A person ordered it; \(member.name) runs a program that was replaced.")
+                ("as requested", "A restart was requested, and \(member.name) runs a binary that has been replaced.")
             } else {
-                ("as ordered", "A person ordered it.")
+                ("as requested", "A restart was requested.")
             }
         return self.act(.restart(member: start, changes: changes, grace: .seconds(5)), why: why)
     }

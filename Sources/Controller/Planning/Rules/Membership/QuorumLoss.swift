@@ -29,12 +29,12 @@ extension DecisionBuilder {
         }
         switch self.spec.recovery.quorumLossMode {
         case .manual:
-            self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "a person restores the cluster")
+            self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "you restore the cluster")
         case .approve:
             let plan = self.openRestores.last(where: \.isPlan)?.approvalCommand
             self.block(
                 "Restore", "a restore needs approval",
-                until: plan ?? "quorate restore \(self.name) shows what it would do, and the command that approves it",
+                until: plan ?? "you approve it: quorate restore \(self.name) shows the plan and the command",
                 since: since)
             if self.input.cluster.status.phase != .quorumLost {
                 self.event(
@@ -46,8 +46,8 @@ extension DecisionBuilder {
             if self.isLossProven(survivors) { return self.requestAutomaticRestore() }
             if let turn = self.restartSilent(survivors) { return turn }
             self.block(
-                "Restore", "a majority still has its data: those members may just be slow",
-                until: "they stay silent for as long again after a restart, or a person restores the cluster", since: since)
+                "Restore", "a majority of the members still have their data, and may only be slow",
+                until: "they stay unresponsive for as long again after a restart, or you restore the cluster", since: since)
         }
         return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
     }
@@ -90,8 +90,8 @@ extension DecisionBuilder {
         for member in survivors
         where member.isRunning && !member.isUnreachable && self.longSilence(of: member)?.isAfterStart == false {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
-            let action = Action.restart(member: start, changes: "as it is silent", grace: .seconds(5))
-            let why = "There is no quorum, and \(member.name) does not answer."
+            let action = Action.restart(member: start, changes: "because it is unresponsive", grace: .seconds(5))
+            let why = "There is no quorum, and \(member.name) does not respond."
             if let turn = self.act(action, why: why, yielding: true) { return turn }
         }
         return nil
@@ -107,9 +107,9 @@ extension DecisionBuilder {
         let voters = self.view.voters.count
         let there =
             survivors.isEmpty ? "no member's data is" : "the data of \(survivors.map(\.name).joined(separator: ", ")) is"
-        let verdict = certain ? "Quorum cannot come back by itself" : "Quorum did not come back"
-        return "\(verdict): of \(voters) voters, \(there) there. \(self.lossHint(survivors))quorate restore \(self.name) shows "
-            + "what can be restored."
+        let verdict = certain ? "Quorum cannot recover by itself" : "Quorum did not recover"
+        return "\(verdict): of \(voters) voters, \(there) available. \(self.lossHint(survivors))quorate restore "
+            + "\(self.name) shows what can be restored."
     }
 
     /// What brings members back whose data is there, if anything does.
@@ -117,11 +117,12 @@ extension DecisionBuilder {
         let running = survivors.filter { $0.isRunning && !$0.isUnreachable }
         let silent = running.filter { $0.response == nil && $0.refusal == nil }.map(\.name)
         if self.isLeaderMissed, running.count == self.view.voters.count, silent.isEmpty {
-            return "All of them run, and do not hear each other: look at the network between their peer URLs. "
+            return "All of them are running, but cannot reach each other: check the network between their peer URLs. "
         }
         guard self.isLeaderMissed, !silent.isEmpty else { return "" }
         return
-            "\(silent.joined(separator: ", ")) \(silent.count == 1 ? "runs and answers" : "run and answer") nothing: look at "
+            "\(silent.joined(separator: ", ")) "
+            + "\(silent.count == 1 ? "is running but unresponsive" : "are running but unresponsive"): check "
             + "\(silent.count == 1 ? "its" : "their") disk and logs. "
     }
 
@@ -131,7 +132,7 @@ extension DecisionBuilder {
     private mutating func requestAutomaticRestore() -> RuleResult? {
         if let open = self.openRestores.first(where: { $0.spec.approved && !self.hasBegun($0) }) {
             if !open.status.message.isEmpty {
-                self.block("Restore", open.status.message, until: "it can be done: it is tried again", isTransient: true)
+                self.block("Restore", open.status.message, until: "it succeeds; it is retried", isTransient: true)
             }
             // It begins only here, where the loss was proven just now: since it was asked for, members may have come back.
             if open.isAutomatic, let turn = self.attend(to: open) { return turn }

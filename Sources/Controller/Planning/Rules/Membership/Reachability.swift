@@ -36,18 +36,18 @@ extension DecisionBuilder {
     private mutating func reportReachability(of member: String, at host: String, isUnreachable: Bool) {
         guard self.runtime.choosesNodes else {
             return isUnreachable
-                ? self.event("HostNotReady", "The machine \(host) does not answer. \(member) is there.", .warning)
-                : self.event("HostReady", "The machine \(host) answers again.")
+                ? self.event("HostNotReady", "The host \(host), which runs \(member), does not respond.", .warning)
+                : self.event("HostReady", "The host \(host) responds again.")
         }
-        guard isUnreachable else { return self.event("PodReady", "The pod \(member) answers again.") }
+        guard isUnreachable else { return self.event("PodReady", "The pod \(member) responds again.") }
         let isNodeAway = self.input.observed.hosts.contains { $0.name == host && !$0.isReady }
         let node = isNodeAway ? " Its node \(host) is not ready." : ""
-        self.event("PodNotReady", "The pod \(member) does not answer.\(node)", .warning)
+        self.event("PodNotReady", "The pod \(member) does not respond.\(node)", .warning)
     }
 
     /// Among a member's errors while its machine or pod does not answer.
     func unreachable(_ host: String) -> String {
-        self.runtime.choosesNodes ? "its pod does not answer" : "its machine \(host) does not answer"
+        self.runtime.choosesNodes ? "its pod does not respond" : "its host \(host) does not respond"
     }
 
     /// Where members are, for a sentence about several.

@@ -38,7 +38,8 @@ extension Conditions {
         let rule = age.map { "spec.recovery.keepRemoved deletes it after \($0.textInDays)" }
         return self.make(
             "RemovedDataKept", .true, "TakesMuch",
-            "What was moved aside takes \(removed.bytes >> 20) MiB in removed/, and the members' data "
-                + "\(removed.liveBytes >> 20) MiB. \(rule ?? "spec.recovery.keepRemoved: 7d would delete what is older").")
+            "Data that was moved aside takes \(removed.bytes >> 20) MiB in removed/, next to "
+                + "\(removed.liveBytes >> 20) MiB of live data. "
+                + "\(rule ?? "spec.recovery.keepRemoved: 7d would delete older data").")
     }
 }

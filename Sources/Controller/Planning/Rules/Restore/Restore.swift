@@ -36,10 +36,10 @@ extension DecisionBuilder {
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
         // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
         if self.view.isQuorate, self.memory.restoresAfterQuorumLoss.contains(restore.metadata.name) {
-            return self.outdate(restore, "\(self.name) has quorum again since it was requested, and would be stopped")
+            return self.outdate(restore, "\(self.name) has regained quorum since the request was made, and would be stopped")
         }
         if self.awaitsArchive(restore) {
-            return restore.spec.approved ? self.wait("Waiting for the archive to catch up with the cluster.") : nil
+            return restore.spec.approved ? self.wait("Waiting for the WAL archive to catch up with the cluster.") : nil
         }
         switch self.choice(for: restore.spec.source, of: restore) {
         case .known(let choice):
@@ -94,20 +94,22 @@ extension DecisionBuilder {
             let instead =
                 kept.isEmpty
                 ? ""
-                : " as spec.bootstrap.restore says. What a deleted cluster of this name left is moved aside first: "
+                : " as spec.bootstrap.restore requires. Data left by a deleted cluster of this name is moved "
+                    + "aside first: "
                     + kept.joined(separator: ", ")
             self.event(
-                "RecoveryPlanned", "The cluster is made from \(choice.origin), revision \(choice.resolved.revision)\(instead).")
+                "RecoveryPlanned",
+                "The cluster is created from \(choice.origin), at revision \(choice.resolved.revision)\(instead).")
             self.beginOperation(choice, for: nil)
             return self.takeRestoreStep()
         case .ask(let action, let why):
             self.memory.successes[action.id] = nil
             return self.act(action, why: why)
         case .missing(let message):
-            let without = kept.isEmpty ? "the cluster begins empty" : "the cluster starts with the data that was kept"
+            let without = kept.isEmpty ? "the cluster starts empty" : "the cluster starts with the retained data"
             self.block(
-                "Bootstrap", "spec.bootstrap.restore cannot be done: \(message)",
-                until: "the snapshot is there; or spec.bootstrap.restore is taken out: then \(without)")
+                "Bootstrap", "spec.bootstrap.restore is not possible: \(message)",
+                until: "the snapshot is available; or spec.bootstrap.restore is removed, and \(without)")
             return self.wait(message, for: .seconds(1))
         }
     }
@@ -115,14 +117,14 @@ extension DecisionBuilder {
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
         self.event(
-            "RecoveryApproved", "Restore \(name) begins from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
+            "RecoveryApproved", "Restore \(name) starts from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
         if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
         }
         self.beginOperation(choice, for: restore)
         // The object says no more than "stopping" before the operation is stored: a crash in between begins it again.
         self.report(.stopping, artifact: choice.resolved.snapshot?.artifact)
-        return self.wait("The restore \(name) begins.", for: .milliseconds(10))
+        return self.wait("The restore \(name) is starting.", for: .milliseconds(10))
     }
 
     /// Whether the surviving logs and the archive are restored with the snapshot: when the cluster has no quorum, and the
@@ -175,8 +177,9 @@ extension DecisionBuilder {
         if !unreachable.isEmpty {
             self.event(
                 "MachinesMissing",
-                "\(unreachable.joined(separator: ", ")) could not be stopped, since their \(self.whereabouts) do not answer. "
-                    + "What clients still write there is lost; they are stopped when their \(self.whereabouts) are back.",
+                "\(unreachable.joined(separator: ", ")) could not be stopped, because their \(self.whereabouts) do "
+                    + "not respond. Anything that clients still write there is lost. They will be stopped when their "
+                    + "\(self.whereabouts) are back.",
                 .warning)
         }
         self.begin(
@@ -194,7 +197,7 @@ extension DecisionBuilder {
         guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
             self.status.clusterID != nil
         else { return nil }
-        return self.act(.discardStagedData, why: "No restore needs the data that was built for one.", yielding: true)
+        return self.act(.discardStagedData, why: "No restore needs the staged data.", yielding: true)
     }
 
     // MARK: The steps
@@ -246,10 +249,10 @@ extension DecisionBuilder {
         let remedy = "quorate restore \(self.name) plans another restore\(undo)"
         if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             request.status.reason = ActionError.unrestorable
-            self.write(request, .failed, "\(failure). No member runs: \(remedy).")
+            self.write(request, .failed, "\(failure). No member is running: \(remedy).")
         }
         self.block("Restore", failure, until: remedy)
-        return self.wait("The restore failed, and no member runs.", for: .seconds(1))
+        return self.wait("The restore failed, and no member is running.", for: .seconds(1))
     }
 
     private mutating func stopMembers(_ restoration: Restoration) -> RuleResult? {
@@ -278,7 +281,7 @@ extension DecisionBuilder {
         self.status.clusterID = nil
         self.status.token = restoration.token
         self.status.members = []
-        return self.wait("The old data is out of the way.", for: .milliseconds(10))
+        return self.wait("The old data has been moved aside.", for: .milliseconds(10))
     }
 
     private mutating func restoreData(_ restoration: Restoration) -> RuleResult? {
@@ -288,7 +291,7 @@ extension DecisionBuilder {
             var renamed = restoration
             renamed.member = self.takeNames(1)[0]
             self.operation?.change = .restore(renamed)
-            return self.wait("Something else has the name \(member).", for: .milliseconds(10))
+            return self.wait("The name \(member) is already in use.", for: .milliseconds(10))
         }
         guard let process = self.view[member]?.process, !self.awaitsPod(member) else {
             return self.provision([member], why: "The first member needs a directory and ports.")
@@ -298,7 +301,7 @@ extension DecisionBuilder {
             self.operation?.step = .start
             return self.startRestored(restoration)
         case .lost:
-            return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data is gone again.")
+            return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data has disappeared.")
         case .empty:
             let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
             if let failure = self.memory.failures[action.retryID], let name = restoration.request {
@@ -329,7 +332,7 @@ extension DecisionBuilder {
                 why: "The restored member is started.")
         }
         guard self.view.isQuorate, let clusterID = self.view.clusterID else {
-            return self.wait("Waiting for the restored member to lead.")
+            return self.wait("Waiting for the restored member to become the leader.")
         }
         self.status.clusterID = String(clusterID, radix: 16)
         (self.status.revision, self.memory.revision) = (self.view.revision, self.view.revision)
@@ -345,10 +348,11 @@ extension DecisionBuilder {
         let loss = restoration.summary(restored: restored?.revision ?? restoration.revision)
         // No restore's report names it where the spec asked.
         let aside = restoration.request == nil ? restoration.movedAside : []
-        let kept = aside.isEmpty ? "" : " The data that was there before is in \(aside.joined(separator: ", "))."
+        let kept = aside.isEmpty ? "" : " The previous data is in \(aside.joined(separator: ", "))."
         self.event("RecoverySucceeded", "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
         self.operation = nil
-        return self.wait("The restored member leads; the cluster grows to \(self.spec.replicas).", for: .milliseconds(10))
+        return self.wait(
+            "The restored member is the leader. The cluster now scales up to \(self.spec.replicas).", for: .milliseconds(10))
     }
 
 }

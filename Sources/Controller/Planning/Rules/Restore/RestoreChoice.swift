@@ -80,7 +80,7 @@ extension DecisionBuilder {
         let action = Action.resolveTarget(question)
         let why =
             question.stagesData
-            ? "The restored data is built in full before any member is stopped." : "A preview tries the restore on a copy."
+            ? "The restored data is built in full before any member is stopped." : "A preview runs the restore on a copy."
         guard let answer = self.memory.resolved[question.asker], answer.question == action.id else {
             if self.jobs[.restore]?.action.id == action.id { return .ask(action, why: why) }
             let failure = self.memory.failures[action.retryID].flatMap { $0.isFinal(at: self.now) ? $0 : nil }
@@ -125,20 +125,20 @@ extension DecisionBuilder {
             // The logs of a lost cluster's members reach further than its archive.
             guard question.from == nil, !question.includesLaterWrites, let window = self.restorableWindow, time > window.latest
             else { return nil }
-            return "\(time.rfc3339) is outside of what can be restored\(self.windowNote)"
+            return "\(time.rfc3339) is outside the recovery window\(self.windowNote)"
         case .revision(let revision):
             // Without quorum, the members and the archive may have more than the controller saw.
             guard question.from == nil, self.view.isQuorate, self.status.revision > 0, revision > self.status.revision else {
                 return nil
             }
-            return "revision \(revision) was not seen yet: the highest is \(self.status.revision)\(self.windowNote)"
+            return "revision \(revision) does not exist yet: the latest is \(self.status.revision)\(self.windowNote)"
         case .beforeDelete, .latest: return nil
         }
     }
 
     private func noSnapshot(_ source: RestoreSource) -> String {
-        guard source.target != .latest else { return "there is no whole snapshot of this cluster\(self.othersNote)" }
-        return "there is no whole snapshot to begin with; quorate snapshot \(self.name) takes one\(self.othersNote)"
+        guard source.target != .latest else { return "there is no intact snapshot of this cluster\(self.othersNote)" }
+        return "there is no intact snapshot to start from; quorate snapshot \(self.name) takes one\(self.othersNote)"
     }
 
     /// Names the times that can be restored, for the end of a sentence.
@@ -147,7 +147,7 @@ extension DecisionBuilder {
             return "; the recovery window is \(window.earliest.rfc3339) to \(window.latest.rfc3339)"
         }
         return
-            "; there is no recovery window, since the log is not archived: only what is in a snapshot can be brought back"
+            "; there is no recovery window, because the WAL is not archived: only snapshots can be restored"
     }
 
     /// Names the newest snapshot that a restore may be made from if it is asked for by its name.
@@ -189,26 +189,27 @@ extension DecisionBuilder {
         let now = self.basis
         if shown.clusterID != now.clusterID {
             let (old, new) = (Self.named(shown.clusterID), Self.named(now.clusterID))
-            return "it was shown for \(old), and \(self.name) is \(new) now"
+            return "the plan was made for \(old), and \(self.name) is now \(new)"
         }
         if shown.isQuorate, !now.isQuorate {
             // It may be an election, which is over soon.
             guard self.status.phase == .quorumLost else { return nil }
             return
-                "\(self.name) has lost its quorum since it was shown: what its members still have can be brought back as well"
+                "\(self.name) has lost quorum since the plan was made, so the data of its members can be recovered too"
         }
         if !shown.isQuorate, now.isQuorate {
-            return "\(self.name) has quorum again since it was shown, and would be stopped"
+            return "\(self.name) has regained quorum since the plan was made, and would be stopped"
         }
         let gone = shown.survivors.filter { !now.survivors.contains($0) }
         if !gone.isEmpty, restore.spec.source.from == nil, !restore.spec.source.isUndo {
-            return "the data of \(gone.joined(separator: ", ")) is gone since it was shown, and would not be brought back"
+            return "the data of \(gone.joined(separator: ", ")) has disappeared since the plan was made, and would "
+                + "not be restored"
         }
         guard restore.spec.source.from == nil, let artifact = restore.status.report?.artifact,
             let listing = self.input.observed.snapshots,
             !listing.snapshots.contains(where: { $0.uri == artifact.uri && $0.sha256 == artifact.sha256 })
         else { return nil }
-        return "the snapshot that was shown is gone: \(artifact.uri)"
+        return "the snapshot in the plan no longer exists: \(artifact.uri)"
     }
 
     /// The same of the data that a restore would begin with.
@@ -217,10 +218,10 @@ extension DecisionBuilder {
         if let artifact = shown.artifact, let manifest = choice.resolved.snapshot, choice.question.target == .latest,
             artifact.uri != manifest.uri || artifact.sha256 != manifest.sha256
         {
-            return "it would begin from \(manifest.uri), and not from the snapshot that was shown: \(artifact.uri)"
+            return "it would start from \(manifest.uri), and not from the snapshot in the plan: \(artifact.uri)"
         }
         guard shown.revision > 0, choice.resolved.revision != shown.revision else { return nil }
-        return "revision \(choice.resolved.revision) would be brought back, and not \(shown.revision) as was shown"
+        return "revision \(choice.resolved.revision) would be restored, and not \(shown.revision) as planned"
     }
 
     private static func named(_ clusterID: String) -> String {
@@ -229,7 +230,7 @@ extension DecisionBuilder {
 
     mutating func outdate(_ restore: EtcdRestore, _ difference: String) -> RuleResult? {
         self.refuse(
-            restore, .outdated, "Not carried out: \(difference). \(restore.planCommand) shows what it would do now.")
+            restore, .outdated, "Nothing was restored: \(difference). \(restore.planCommand) shows a new plan.")
         return nil
     }
 }

@@ -30,20 +30,21 @@ extension DecisionBuilder {
         var restore = restore
         var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
-        if choice.resolved.usesSurvivors { report.summary += " The surviving members' logs were read for this plan." }
+        if choice.resolved.usesSurvivors { report.summary += " The surviving members' WALs were read for this plan." }
         report.summary += self.usersNote(of: choice)
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
             report.summary +=
-                " \(unreachable.joined(separator: ", ")) cannot be stopped, since their \(self.whereabouts) do not answer. "
-                + "If they run, clients may still write there, and that would be lost: fix the network first if you can."
+                " \(unreachable.joined(separator: ", ")) cannot be stopped, because their \(self.whereabouts) do "
+                + "not respond. If they are running, clients may still write to them, and those writes would be "
+                + "lost. Fix the network first if you can."
         }
         restore.status.report = report
         restore.status.basis = self.basis
         // However long it took to read the snapshot, a person has time to read this.
         restore.status.expires = self.now + OneTimeRequests.timeout
         let end = restore.end ?? self.now
-        self.write(restore, .awaitingApproval, "Nothing is done unless it is approved by \(end): \(restore.approvalCommand)")
+        self.write(restore, .awaitingApproval, "To run it, approve it before \(end): \(restore.approvalCommand)")
     }
 
     /// Writes to the restore that asked how far it is.
@@ -58,7 +59,7 @@ extension DecisionBuilder {
         restore.status.report = restoration.report(artifact: artifact ?? restore.status.report?.artifact, restored)
         let failure = self.memory.sortedFailures.last { self.now - $0.last < .seconds(60) }
         self.write(
-            restore, phase, failure.map { "\($0.action): \($0.message); it is tried again" } ?? self.operation?.intent ?? "")
+            restore, phase, failure.map { "\($0.action): \($0.message); it will be retried" } ?? self.operation?.intent ?? "")
     }
 
     mutating func write(_ restore: EtcdRestore, _ phase: RestorePhase, _ message: String) {

@@ -51,8 +51,8 @@ extension DecisionBuilder {
     var silenceNote: String {
         guard let silent = self.input.observed.removed?.silent, !silent.isEmpty else { return "" }
         return
-            " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: it does not answer, or its "
-            + "agent is of an earlier version."
+            " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: the host does not respond, or "
+            + "its agent is too old."
     }
 
     // MARK: Cancelling
@@ -67,7 +67,7 @@ extension DecisionBuilder {
         if request?.isWanted == true { return nil }
         let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
         guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
-        let message = "Cancelled before any data was moved aside: the old members are started again."
+        let message = "Cancelled before any data was moved aside. The old members are restarted."
         if var request {
             request.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
             self.write(request, .failed, message)

@@ -30,13 +30,13 @@ extension DecisionBuilder {
         }
         guard let (member, refusal) = serving ?? self.withheld else { return nil }
         self.block("Everything but starting members", "\(member): \(refusal.message)", until: self.remedy(for: refusal))
-        return self.wait("\(member) answers, but the controller cannot read its status: \(refusal.message).", for: .seconds(1))
+        return self.wait("\(member) responds, but the controller cannot read its status: \(refusal.message).", for: .seconds(1))
     }
 
     private func remedy(for refusal: Refusal) -> String {
         switch refusal {
         case .certificates:
-            self.certificateProblem?.message ?? "both sides accept each other's certificates, as spec.tls names them"
+            self.certificateProblem?.message ?? "both sides accept each other's certificates from spec.tls"
         case .user: self.userRemedy
         case .stranger: "no other program listens on that port"
         }
@@ -59,18 +59,18 @@ extension DecisionBuilder {
         // Without a quorum nobody can log in. Afterwards the controller can: it has root's password.
         if case .user = refusal, let root = self.input.observed.root, root.login != .refused { return nil }
         self.block(
-            "Restore", "\(member.name) runs, and refuses the controller: \(refusal.message)",
-            until: "it lets the controller in, or a person restores the cluster")
+            "Restore", "\(member.name) is running, but refuses the controller: \(refusal.message)",
+            until: "it accepts the controller, or you restore the cluster")
         return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
     }
 
     /// The certificate that the controller issues to itself is root's, who may do everything.
     var userRemedy: String {
-        if let auth = self.spec.auth { return "\(auth.place) has the password of root" }
-        guard let tls = self.spec.tls else { return "spec.auth names the password of root" }
+        if let auth = self.spec.auth { return "\(auth.place) holds the root password" }
+        guard let tls = self.spec.tls else { return "spec.auth provides the root password" }
         guard let files = tls.client else {
-            return "every member speaks TLS: then the controller logs in as root with its certificate"
+            return "every member uses TLS, so that the controller can authenticate as root with its certificate"
         }
-        return "the user that \(files.certFile) names as its common name has the role root"
+        return "the user in the common name of \(files.certFile) has the root role"
     }
 }

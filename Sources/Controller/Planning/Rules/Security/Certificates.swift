@@ -98,7 +98,7 @@ extension DecisionBuilder {
         guard self.issuesCertificates else { return nil }
         let tls = self.spec.tls ?? TLSSpec()
         guard let authorities = self.input.observed.authorities else {
-            let failure = self.input.observed.authorityFailure ?? "the certificate authorities could not be read"
+            let failure = self.input.observed.authorityFailure ?? "the CAs could not be read"
             self.block("IssueCertificates", failure, until: "they can be read")
             // A new member cannot do without.
             return self.places.contains { $0.process?.certificates == nil } || self.places.isEmpty
@@ -115,7 +115,7 @@ extension DecisionBuilder {
         guard let signer = authorities.last(where: { $0.signsSince != nil && $0.ends > self.now }) else {
             let why =
                 authorities.isEmpty
-                ? "The cluster's certificates need an authority." : "The authority of the cluster's certificates has expired."
+                ? "The cluster needs a CA." : "The cluster's CA has expired."
             return self.act(.makeAuthority(ends: self.now + tls.authorityLifetime, signs: true), why: why)
         }
         let outdated = self.places.filter { member in
@@ -160,11 +160,11 @@ extension DecisionBuilder {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             self.event(
                 "CertificatesReplaced",
-                "\(member.name) is restarted with certificates from a new authority: clients need new ones.",
+                "\(member.name) is restarted with certificates from a new CA. Clients need new certificates.",
                 .warning)
             return self.act(
-                .restart(member: start, changes: "with certificates from a new authority", grace: .seconds(5)),
-                why: "The certificates that \(member.name) trusts have expired.")
+                .restart(member: start, changes: "with certificates from a new CA", grace: .seconds(5)),
+                why: "The CA certificates that \(member.name) trusts have expired.")
         }
         return self.waitForAccess()
     }
@@ -180,7 +180,7 @@ extension DecisionBuilder {
         if newest.id == signer.id, isAsked || signer.ends - self.now < succession {
             return self.act(
                 .makeAuthority(ends: self.now + tls.authorityLifetime, signs: false),
-                why: isAsked ? "A person asked for another authority." : "The authority \(signer.id) expires at \(signer.ends)."
+                why: isAsked ? "A CA rotation was requested." : "The CA \(signer.id) expires at \(signer.ends)."
             )
         }
         guard let oldest = authorities.first, oldest.id != newest.id else { return nil }
@@ -189,24 +189,26 @@ extension DecisionBuilder {
         }
         guard unproven.isEmpty else {
             self.block(
-                "ChangeAuthority", "\(unproven.map(\.name).joined(separator: ", ")) did not work with \(newest.id) yet",
-                until: "a connection to each member has proven that it does", isTransient: true)
+                "ChangeAuthority",
+                "\(unproven.map(\.name).joined(separator: ", ")) have not been verified with \(newest.id) yet",
+                until: "a connection to each member succeeds with it", isTransient: true)
             return nil
         }
         if newest.signsSince == nil {
             let changesAt = self.changesAt(from: signer, to: newest, tls)
             if !isAsked, changesAt > self.now {
                 self.block(
-                    "ChangeAuthority", "clients with older files do not know the authority \(newest.id) yet",
-                    until: "they got new files from quorate certificates client \(self.name), and you run "
-                        + "quorate certificates rotate \(self.name); at the latest \(changesAt)")
+                    "ChangeAuthority", "clients with older files do not trust the CA \(newest.id) yet",
+                    until: "they have new files from quorate certificates client \(self.name), and you run quorate "
+                        + "certificates rotate \(self.name); or \(changesAt) at the latest")
                 return nil
             }
-            return self.act(.changeAuthority(to: newest.id), why: "Every member trusts the authority \(newest.id).")
+            return self.act(.changeAuthority(to: newest.id), why: "Every member trusts the CA \(newest.id).")
         }
         if let end = oldest.neededUntil, min(end, oldest.ends) > self.now { return nil }
-        self.event("AuthorityRemoved", "The authority \(oldest.id) is no longer trusted: all that it issued has expired.")
-        return self.act(.removeAuthority(id: oldest.id), why: "Nothing that the authority \(oldest.id) issued is still in use.")
+        self.event(
+            "AuthorityRemoved", "The CA \(oldest.id) is no longer trusted: every certificate that it issued has expired.")
+        return self.act(.removeAuthority(id: oldest.id), why: "No certificate that the CA \(oldest.id) issued is still in use.")
     }
 
     /// When members' certificates come by the next authority at the latest: by then clients are to have files that know it.
@@ -238,9 +240,9 @@ extension DecisionBuilder {
         let isGiven = file?.value == end
         let remedy =
             isGiven
-            ? "Put a new one into \(file?.key ?? ""): members use it without a restart."
+            ? "Put a new one in \(file?.key ?? ""). Members load it without a restart."
             : self.input.observed.authorityFailure
-                ?? "The controller issues new ones; status.blocked says what stands in its way."
+                ?? "The controller issues new ones; status.blocked shows what prevents it."
         if end <= self.now { return ("Expired", "A certificate expired at \(end). \(remedy)") }
         let margin = isGiven ? Duration.seconds(14 * 86_400) : tls.certificateLifetime / 6
         return end - self.now < margin ? ("ExpiresSoon", "A certificate expires at \(end). \(remedy)") : nil

@@ -10,7 +10,7 @@ extension DecisionBuilder {
     mutating func keepUsers() -> RuleResult? {
         guard let auth = self.spec.auth, self.view.isQuorate, let root = self.input.observed.root else { return nil }
         if let failure = root.failure {
-            self.block("Give root its password", failure, until: "\(auth.place) can be read and has a password")
+            self.block("Set the root password", failure, until: "\(auth.place) can be read and holds a password")
             return nil
         }
         switch (self.input.observed.isAuthEnabled, root.login) {
@@ -18,7 +18,7 @@ extension DecisionBuilder {
         case (true?, .otherwise):
             return self.act(
                 .changeRootPassword(via: self.view.endpoints),
-                why: "\(auth.place) holds a password that is not root's current one.",
+                why: "\(auth.place) holds a new root password.",
                 yielding: true)
         default: return nil
         }
@@ -27,8 +27,8 @@ extension DecisionBuilder {
     /// Does not create a cluster that could not be given its root password: it would be open to everybody.
     mutating func waitForRootPassword() -> RuleResult? {
         guard let auth = self.spec.auth, let failure = self.input.observed.root?.failure else { return nil }
-        self.block("Bootstrap", failure, until: "\(auth.place) can be read and has a password")
-        return self.wait("The cluster is not created without root's password: \(failure).", for: .seconds(1))
+        self.block("Bootstrap", failure, until: "\(auth.place) can be read and holds a password")
+        return self.wait("The cluster cannot be created without the root password: \(failure).", for: .seconds(1))
     }
 
     /// Whether the cluster must not be reported as available, because it is to have users and is open to everybody. One that was
@@ -42,28 +42,28 @@ extension DecisionBuilder {
     func usersNote(of choice: RestoreChoice) -> String {
         guard choice.resolved.isAuthEnabled else { return "" }
         let isRoot = self.spec.auth != nil || self.spec.tls != nil
-        return " Authentication is enabled in it: users and passwords go back to what they were"
-            + (isRoot ? "." : ", and the cluster has one member until spec.auth names the password of root.")
+        return " Authentication is enabled in this data: users and passwords revert to what they were"
+            + (isRoot ? "." : ", and the cluster has one member until spec.auth provides the root password.")
     }
 
     private mutating func enableAuthentication(_ auth: AuthSpec) -> RuleResult? {
         let what = "Enable authentication"
         // The members of a cluster that is to speak TLS get the password over that.
         if self.spec.tls != nil, self.view.endpoints.contains(where: { !$0.hasPrefix("https://") }) {
-            self.block(what, "members still speak clear text", until: "every member speaks TLS")
+            self.block(what, "some members still use plaintext", until: "every member uses TLS")
             return nil
         }
         // Before there were users, native members ended when authentication was enabled.
         let old = self.view.members.filter { $0.process?.engine == .native && self.runsOldProgram($0) == true }
         guard old.isEmpty else {
             self.block(
-                what, "\(old.map(\.name).joined(separator: ", ")) run an older program, which may have no users",
-                until: "they were restarted: quorate restart \(self.name)")
+                what, "\(old.map(\.name).joined(separator: ", ")) run an older binary, which may not support authentication",
+                until: "they are restarted: quorate restart \(self.name)")
             return nil
         }
         return self.act(
             .enableAuthentication(via: self.view.endpoints),
-            why: "spec.auth is given, and everybody may read and write until etcd asks for a user. Root gets the password in "
-                + "\(auth.place).", yielding: true)
+            why: "spec.auth is set, and anyone can read and write until authentication is enabled. The root "
+                + "password comes from \(auth.place).", yielding: true)
     }
 }

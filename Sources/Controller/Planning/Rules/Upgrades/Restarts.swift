@@ -35,7 +35,7 @@ extension DecisionBuilder {
         let isUnderWay = !restart.waiting.isEmpty
         restart.waiting = restart.waiting.filter { self.stillRuns($0.key, as: $0.value) }
         if isUnderWay, restart.waiting.isEmpty {
-            self.event("RestartSucceeded", "The ordered restarts are done.")
+            self.event("RestartSucceeded", "The requested restarts are complete.")
         }
         if order.isNew(after: self.status.restart) {
             restart.order = order.text
@@ -60,17 +60,18 @@ extension DecisionBuilder {
         let unknown = order.members.filter { name in !members.contains { $0.name == name } }
         if self.spec.paused {
             restart.refusal =
-                "\(self.name) is paused, so no member is restarted. After quorate resume \(self.name), order it again."
+                "\(self.name) is paused, so no member is restarted. After quorate resume \(self.name), request the "
+                + "restart again."
         } else if !unknown.isEmpty {
             restart.refusal = "\(self.name) has no member \(unknown.joined(separator: ", ")), so no member is restarted."
         } else if let time = order.time, time + OneTimeRequests.timeout < self.now {
             // An earlier version may have carried it out, or forgotten that it was.
             restart.refusal =
-                "The order of \(time) had expired by \(self.now), when it was first seen, so no member is restarted. If it is "
-                + "new, compare the clocks."
+                "The request of \(time) had already expired at \(self.now), when it was first seen, so no member "
+                + "is restarted. If it is recent, check the clocks."
         }
         if let refusal = restart.refusal {
-            self.block(Self.restartOrdered, refusal, until: "it is ordered again")
+            self.block(Self.restartOrdered, refusal, until: "it is requested again")
             return self.event("RestartRefused", refusal, .warning)
         }
         let ordered = members.filter { order.members.isEmpty || order.members.contains($0.name) }
@@ -88,9 +89,10 @@ extension DecisionBuilder {
                 isTransient: true)
         } else if let operation = self.operation, !self.allowsRestarts {
             self.block(
-                Self.restartOrdered, "another change is under way: \(operation.intent)", until: "it is done", isTransient: true)
+                Self.restartOrdered, "another change is in progress: \(operation.intent)", until: "it completes",
+                isTransient: true)
         }
     }
 
-    static let restartOrdered = "Restart as ordered"
+    static let restartOrdered = "Restart as requested"
 }

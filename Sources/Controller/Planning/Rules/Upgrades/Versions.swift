@@ -62,7 +62,7 @@ extension DecisionBuilder {
         else { return nil }
         return self.act(
             .cancelDowngrade(via: self.view.endpoints),
-            why: "The cluster is on its way back to etcd \(target), and the spec says \(self.engineDescription).",
+            why: "The cluster is being downgraded to etcd \(target), but the spec requires \(self.engineDescription).",
             yielding: true)
     }
 
@@ -84,7 +84,8 @@ extension DecisionBuilder {
             return .notYet(
                 self.act(
                     .enableDowngrade(to: wanted, via: self.view.endpoints),
-                    why: "The cluster goes back to etcd \(wanted) first, so that members of that release can read its data.",
+                    why: "The cluster version is downgraded to \(wanted) first, so that members of that version can "
+                        + "read the data.",
                     yielding: true))
         }
         let late = self.view.listed.filter { ($0.storageLevel ?? wanted) > wanted }.map(\.name)
@@ -112,7 +113,7 @@ extension DecisionBuilder {
         return self.memory.failures[key]?.reason == "EngineMissing" ? nil : start
     }
 
-    static let shortening = "to shorten its log"
+    static let shortening = "to shorten its WAL"
 
     // MARK: Which engine a member is started with
 
