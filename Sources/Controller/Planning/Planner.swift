@@ -16,6 +16,7 @@ public enum Planner {
         var blocked: [BlockedAction] = []
         var idle = 0
         var synced: Condition?
+        var warning: String?
         var incomplete: String? = "it has more than \(self.limit) steps"
         while steps.count < self.limit, idle < 20 {
             let decision = decide(input)
@@ -47,15 +48,14 @@ public enum Planner {
                     action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),
                     toleranceAfter: max(ClusterView(input).tolerance, -1)))
             if action.startsMembers, let refusal = start.observed.engineRefusal {
-                incomplete = "\(steps.removeLast().action) is expected to fail: \(refusal)"
-                break
+                warning = warning ?? " \(action.description) is expected to fail: \(refusal)."
             }
             if action == .forget {
                 incomplete = nil
                 break
             }
         }
-        var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false)
+        var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
         if start.cluster.status.clusterID == nil, let source = start.cluster.spec.bootstrap?.restore?.from {
             summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(source)"
         }

@@ -157,7 +157,7 @@ import Testing
         self.real.setCapacity(5_000)
         let file = try self.disk.open("s3://bucket/x", .read)
         let error = #expect(throws: DiskError.self) { try file.read(at: 0, count: 1) }
-        #expect(error?.path == "s3://bucket/x" && error?.reason.contains("cannot be kept in /scratch") == true)
+        #expect(error?.path == "s3://bucket/x" && error?.reason.contains("cannot be stored in /scratch") == true)
         self.real.setCapacity(.max)
         #expect(try file.read(at: 0, count: 10_000) == Self.bytes(10_000))
     }

@@ -86,6 +86,6 @@ import WALArchive
         let verdict = try Verify.run(path, disk: made.disk)
         #expect(!verdict.isSound && verdict.findings.allSatisfy { $0.file == "\(path)/\(segment)" })
         let error = #expect(throws: RecoveryError.self) { try Verify.run("/backups", disk: made.disk) }
-        #expect(error?.what.contains("name one of them") == true)
+        #expect(error?.what.contains("give one of its snapshots") == true)
     }
 }

@@ -217,7 +217,7 @@ import WriteAheadLog
         second.archiver.close()
         let said = try second.mirror.prepare(SteadyLog.clusterID, now: now + .seconds(2))
         #expect(said?.contains("moved to /second/abc-0000000000000000.aside-") == true, "\(said ?? "")")
-        #expect(said?.contains("was made from what s3://memory has") == true, "\(said ?? "")")
+        #expect(said?.contains("was rebuilt from the copy of this archive in s3://memory") == true, "\(said ?? "")")
         #expect(try second.mirror.prepare(SteadyLog.clusterID, now: now + .seconds(2)) == nil, "nothing is left to do")
 
         // Now it goes on, and the first one notices.

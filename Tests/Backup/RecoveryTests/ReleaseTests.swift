@@ -46,7 +46,7 @@ import WriteAheadLog
             #expect(facts.clusterVersion == cluster)
             #expect(facts.storageVersion == storage)
             let isChanged = version != "\(release).0"
-            #expect(report.notes.contains { $0.contains("and is now of \(release)") } == isChanged)
+            #expect(report.notes.contains { $0.contains(" to \(release)") } == isChanged)
         }
     }
 

@@ -78,7 +78,7 @@ import YAML
         history.add(.leaseRevoke(LeaseRevokeRequest(id: Self.lease)), authRevision: fresh - 1)
         let report = try Self.restore(history.entries, database: false, to: 3)
         #expect(report.revision == 3)
-        #expect(report.notes.contains { $0.hasPrefix("entry 9 revokes lease 7") && $0.contains("carried out") })
+        #expect(report.notes.contains { $0.hasPrefix("entry 9 revokes lease 7") && $0.contains("applied") })
     }
 
     @Test func whatIsRevokedAgainWasRefused() throws {

@@ -198,7 +198,7 @@ import WriteAheadLog
             let out = "/new\(ttl)"
             let report = try Restore.run(
                 RestoreRequest(from: [source], to: out, target: .revision(2), bump: .by(0)), disk: disk)
-            #expect(report.revision == 2 && report.notes.contains { $0.contains("lease 5 had ended") }, "\(report.notes)")
+            #expect(report.revision == 2 && report.notes.contains { $0.contains("lease 5 had expired") }, "\(report.notes)")
             let facts = try Inspect.run(out, disk: disk).facts.database
             #expect(facts?.leases == [LeaseRecord(id: 5, ttl: ttl)])
             #expect(try Verify.run(out, disk: disk).isSound)

@@ -62,7 +62,7 @@ struct JWTTokensTests {
             ("jwt,sign-method=RS256", "needs priv-key or pub-key"),
             ("jwt,sign-method=HS256", "needs priv-key"),
             ("jwt,sign-method=RS256,priv-key", "expected comma-separated options such as ttl=10m"),
-            ("jwt,sign-method=RS256,sign-method=RS512", "sign-method is there twice"),
+            ("jwt,sign-method=RS256,sign-method=RS512", "sign-method is given twice"),
             ("jwt,sign-method=RS256,priv-key=/keys/rsa,ttl=soon", "ttl must be a duration"),
             ("jwt,sign-method=RS256,priv-key=/keys/none", "/keys/none"),
             ("jwt,sign-method=RS256,priv-key=/keys/p256", "/keys/p256: expected an RSA key"),

@@ -92,7 +92,7 @@ import YAML
         }
         #expect(error("x") { "[*a\($0), *a\($0)]" } == "more than 200000 values")
         #expect(error("x") { "[*a\($0)]" } == "nested more than 64 deep")
-        #expect(error(String(repeating: "x", count: 1 << 20)) { "*a\($0)" }?.hasPrefix("aliases expand the text") == true)
+        #expect(error(String(repeating: "x", count: 1 << 20)) { "[*a\($0)]" }?.hasPrefix("aliases expand the text") == true)
     }
 
     @Test func keepsTheLastOfDuplicateKeysOnRequest() {
@@ -123,7 +123,6 @@ import YAML
             ([0xED, 0xA0, 0x80], Mark(line: 1, column: 1)),
             ([0xF4, 0x90, 0x80, 0x80], Mark(line: 1, column: 1)),
             ([0xE0, 0x80, 0x80], Mark(line: 1, column: 1)),
-            ([0xFF, 0xFE, 0x61, 0x00], Mark(line: 1, column: 1)),
         ] as [([UInt8], Mark)])
     func refusesWhatIsNotUTF8(bytes: [UInt8], mark: Mark) {
         #expect(

@@ -240,7 +240,7 @@ struct AdoptCommandTests {
         let findings = AdoptionFinding.all(of: try await Self.look(etcd), for: Self.wish { $0.passwordFile = "/password" })
         #expect(findings.allSatisfy { !$0.isObstacle }, "\(findings)")
         for text in [
-            "authentication but no TLS", "e is a learner", "b does not answer", "etcd-node1", "API servers at 10.0.0.1",
+            "authentication but no TLS", "e is a learner", "b does not respond", "etcd-node1", "API servers at 10.0.0.1",
         ] {
             #expect(findings.contains { $0.text.contains(text) }, "\(text)")
         }

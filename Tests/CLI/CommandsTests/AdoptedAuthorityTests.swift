@@ -164,7 +164,7 @@ struct AdoptedAuthorityTests {
             }
             let command = "kubectl -n default annotate --overwrite secret \(name) quorate.dev/adopted-by=\(wanted)"
             #expect(error?.message.hasPrefix("the Secret default/\(name) does not permit orders") == true)
-            #expect(error?.message.contains(":  \(command)  ") == true)
+            #expect(error?.message.hasSuffix(":  \(command)") == true)
             try await store.close()
         }
     }

@@ -134,8 +134,8 @@ struct BackupsCommandTests {
           2026-12-14T00:00:00Z to 2026-12-19T00:00:02Z
 
         To restore
-          the newest snapshot                                          quorate restore orders
-          another snapshot                                             quorate restore orders --from SNAPSHOT
+          the newest snapshot                                                 quorate restore orders
+          another snapshot                                                    quorate restore orders --from SNAPSHOT
           a point in time from 2026-12-19T00:00:02Z to 2026-12-20T08:49:00Z   quorate restore orders --to-time \
         2026-12-20T08:49:00Z
 

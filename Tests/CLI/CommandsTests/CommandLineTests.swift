@@ -238,7 +238,7 @@ struct CommandLineTests {
         var cluster = Samples.cluster()
         #expect(Delete.meaning(of: cluster).contains("keep their data"))
         cluster.spec.deletionPolicy = .delete
-        #expect(Delete.meaning(of: cluster).contains("for good"))
+        #expect(Delete.meaning(of: cluster).contains("permanently"))
     }
 
     @Test("Deleting tells of a file that stays")
@@ -247,7 +247,7 @@ struct CommandLineTests {
         #expect(Delete.file(of: cluster) == nil)
         cluster.metadata.annotations[SpecFileNote.annotation] = SpecFileNote(file: "/specs/orders.yaml", line: 3).text
         let text = try #require(Delete.file(of: cluster))
-        #expect(text.contains("/specs/orders.yaml stays") && text.contains("does not come back by itself"))
+        #expect(text.contains("/specs/orders.yaml is kept") && text.contains("is not re-created"))
     }
 
     @Test("One object in two files is an error that names both, and neither gives it")
@@ -258,7 +258,7 @@ struct CommandLineTests {
         #expect(read.objects.isEmpty && read.errors.count == 1)
         #expect(
             read.errors[0].hasPrefix(
-                "\(files[1].path):5:9: metadata.name: EtcdCluster \"orders\" is in \(files[0].path):4 already"))
+                "\(files[1].path):5:9: metadata.name: EtcdCluster \"orders\" is already defined in \(files[0].path):4"))
         // One file that is named twice is one file.
         #expect(ManifestFiles.read([files[0].path, files[0].path]).objects.count == 1)
     }

@@ -161,7 +161,7 @@ struct DashboardTests {
         let changed = try Codec.node(RankedClusters.change(Array(#"{"type":"MODIFIED","object":\#(text)}"#.utf8)))
         for cluster in [list["items"]?[0], changed["object"]] {
             let troubles = cluster?["troubles"]?.sequence ?? []
-            #expect(troubles.map { $0["what"]?.string } == ["No quorum", "Backups fail"])
+            #expect(troubles.map { $0["what"]?.string } == ["No quorum", "Backups failing"])
             #expect(troubles.map { $0["isGrave"]?.bool } == [true, false])
             #expect(cluster?["metadata"]?["name"]?.string == "c" && cluster?["status"]?["leader"]?.string == "orders-1")
         }
@@ -240,7 +240,7 @@ struct DashboardTests {
         } _: { _, url in
             var rest = try await Browser.elements(of: url)[...]
             for text in [
-                "Needs attention: 5", "Members of another cluster", "No quorum", "quorate restore c", "Backups fail",
+                "Needs attention: 5", "Members of another cluster", "No quorum", "quorate restore c", "Backups failing",
                 "quorate snapshot b", "Certificates", "Spec file refused", "Correct the file",
             ] {
                 let found = rest.firstRange(of: text)

@@ -92,7 +92,7 @@ struct DeleteTests {
         var lost = host
         lost.status.ready = false
         let done = try await Self.run(host, [host, lost], "host", "b")
-        #expect(done.status == .done && done.out.hasPrefix("etcdhost/b is being deleted: it does not answer"))
+        #expect(done.status == .done && done.out.hasPrefix("etcdhost/b is being deleted: it does not respond"))
         #expect(done.notes.contains("1 member to move"))
     }
 
@@ -154,9 +154,11 @@ struct ProgressOfChangesTests {
         done.status.readyReplicas = 5
         let asked = try await Self.run([begun], "scale", "orders", "--replicas", "5")
         #expect(asked.status == .done && asked.out == "etcdcluster/orders scaled to 5 members\n")
-        #expect(asked.notes == "Scaling is in progress: 3 of 5 members ready, 3 there. To wait for it, add --timeout 10m.\n")
+        #expect(
+            asked.notes == "Scaling is in progress: 5 members wanted, 3 present, 3 ready. To wait for it, add --timeout 10m.\n")
         let waited = try await Self.run([begun, begun, done], "scale", "orders", "--replicas", "5", "--timeout", "1m")
-        #expect(waited.status == .done && waited.out == asked.out && waited.notes.contains("Scaling: 3 of 5 members ready"))
+        #expect(
+            waited.status == .done && waited.out == asked.out && waited.notes.contains("Scaling: 5 members wanted, 3 present"))
         let late = try await Self.run([begun], "scale", "orders", "--replicas", "5", "--timeout", "2s")
         #expect(late.status == .failed && late.notes.contains("after 2s, etcdcluster/orders is still scaling"), "\(late.notes)")
         var paused = begun

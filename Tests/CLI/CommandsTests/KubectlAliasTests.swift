@@ -162,7 +162,7 @@ struct KubectlAliasTests {
     func scale() async throws {
         let scaled = try await Self.run("scale", "orders", "--replicas", "5")
         #expect(scaled.status == .done && scaled.out == "etcdcluster/orders scaled to 5 members\n")
-        #expect(scaled.notes.contains("/specs/orders.yaml:7") && scaled.notes.contains("until that part of the file changes"))
+        #expect(scaled.notes.contains("/specs/orders.yaml:7") && scaled.notes.contains("until that field changes in the file"))
         #expect(try await Self.run("scale", "ec/orders", "--replicas", "5") == scaled)
         #expect(try await Self.run("scale", "es/orders", "--replicas", "5").status == .usage)
     }

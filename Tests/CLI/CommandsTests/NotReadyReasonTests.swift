@@ -28,7 +28,7 @@ struct NotReadyReasonTests {
         #expect(self.summaries(.reads) == ["the controller has not read all clusters yet"])
         #expect(self.summaries(isAlone: false, .reads) == ["the controller has not read all clusters yet"])
         #expect(
-            self.summaries(.lags(.seconds(40))) == ["the controller's watch of clusters is 40 seconds"])
+            self.summaries(.lags(.seconds(40))) == ["the controller's watch of clusters is 40 seconds behind"])
         #expect(self.summaries(holdsLease: false, .waits) == ["the operator does not hold the lease yet"])
     }
 

@@ -92,7 +92,7 @@ struct ReleaseCommandTests {
     func proposal() async throws {
         let run = try await Self.run([])
         #expect(run.status == .unsafe && run.patches.isEmpty, "\(run.notes)")
-        #expect(run.out.contains("orders-1") && run.out.contains("takes snapshots"))
+        #expect(run.out.contains("orders-1") && run.out.contains("take snapshots"))
     }
 
     @Test("Members without a unit keep the cluster from being released")

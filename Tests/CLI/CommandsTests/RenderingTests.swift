@@ -98,7 +98,7 @@ struct RenderingTests {
     func troubles() {
         for wide in [false, true] {
             let table = Columns.clusters([Self.troubled()], now: Samples.now, wide: wide).lines()
-            #expect(table[0].hasSuffix("   TROUBLE") && table[1].hasSuffix("   Backups fail"))
+            #expect(table[0].hasSuffix("   TROUBLE") && table[1].hasSuffix("   Backups failing"))
         }
         let lines = DescribeView(cluster: Self.troubled(), events: [], snapshots: [], now: Samples.now).lines()
         let start = lines.firstIndex(of: "Needs attention") ?? 0
@@ -106,14 +106,14 @@ struct RenderingTests {
             Array(lines[start..<(start + 7)]),
             """
             Needs attention
-              Backups fail
+              Backups failing
                 what     orders-2: disk full
                 do       Fix the backup store, then take a snapshot: quorate snapshot orders
               Spec file refused
                 what     orders.yaml:7: spec.replicas must be 1 to 9
                 do       Correct the file and save it. It is read again at once.
             """)
-        #expect(LiveTable.lines([Self.troubled()], now: Samples.now).contains("orders: Backups fail: orders-2: disk full"))
+        #expect(LiveTable.lines([Self.troubled()], now: Samples.now).contains("orders: Backups failing: orders-2: disk full"))
     }
 
     @Test("The live table")
@@ -243,7 +243,7 @@ struct RenderingTests {
               2. stop any old members that are still running
               3. move the old data aside; nothing is deleted
               4. start one member from that data, as a new cluster, with a new cluster ID instead of cdf818194e3a8c32
-              5. grow to 3 members
+              5. scale up to 3 members
 
             Restored. Possible data loss: revisions 41901 to 42000, and any later writes.
             The cluster has quorum now. Anything written before the restore starts will also be lost.
@@ -265,7 +265,7 @@ struct RenderingTests {
             """
               1. build the data from these sources; this was tested on a copy
                  Target    before the last deletion of /orders/2
-                 That is   revision 41950, entry 9: /orders/2 was last deleted by revision 41951
+                 Means     revision 41950, entry 9: /orders/2 was last deleted by revision 41951
                  When      by 2026-11-22T23:02:56Z, when the WAL archive recorded it
                            nothing was written after it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
@@ -345,7 +345,7 @@ private let described = """
     Cluster ID     cdf818194e3a8c32
     Leader         orders-1
     Revision       42000
-    Generation     3 (the status below is still for 2
+    Generation     3 (the status below is still for 2)
     Created        2026-11-22T21:02:56Z (120m ago)
     Deletion       Retain
 

@@ -139,9 +139,10 @@ struct ReportTests {
     func overview() {
         var contents = ReportContents(cluster: "orders", redaction: Redaction())
         #expect(contents.overview(at: Samples.now).contains("The controller sees nothing that needs attention.\n"))
-        contents.setSummary(["", "Needs attention", "  Backups fail", "    what     \"customer\" is full"])
+        contents.setSummary(["", "Needs attention", "  Backups failing", "    what     \"customer\" is full"])
         let lines = contents.overview(at: Samples.now).split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-        #expect(lines.prefix(5).suffix(4) == ["", "Needs attention", "  Backups fail", "    what     \"[removed]\" is full"])
+        #expect(
+            lines.prefix(5).suffix(4) == ["", "Needs attention", "  Backups failing", "    what     \"[removed]\" is full"])
     }
 
     @Test("Without a controller the report is made of the files beside the members")

@@ -134,6 +134,6 @@ struct RestartCommandTests {
             """)
         cluster.status.members = [Samples.member(1, role: "Leader")]
         let alone = RestartView.lines([Self.step("Restart orders-1 as ordered", 0)], of: cluster)
-        #expect(alone.contains { $0.contains("no quorum") } && alone.last?.contains("does not serve") == true)
+        #expect(alone.contains { $0.contains("no quorum") } && alone.last?.contains("is unavailable") == true)
     }
 }

@@ -63,7 +63,7 @@ import Testing
         let long = try BareServer(Array(Self.answer.utf8))
         #expect(throws: S3TransportError("it sent more than was requested")) { try self.send(long, most: 4).get() }
         let silent = try BareServer(nil)
-        #expect(throws: S3TransportError("not within 0.2 seconds")) {
+        #expect(throws: S3TransportError("no response within 0.2 seconds")) {
             try self.send(silent, limit: .milliseconds(200)).get()
         }
     }

@@ -47,7 +47,7 @@ struct SecuredTests {
     func otherHost() async throws {
         try await Self.serve(self.own.server(hosts: ["ctl.example"])) { port in
             let response = try await Self.get("127.0.0.1:\(port)", self.own.client("ann"))
-            #expect(response.status == .failed && response.notes.contains("other hosts"), "\(response.notes)")
+            #expect(response.status == .failed && response.notes.contains("other host names"), "\(response.notes)")
         }
     }
 

@@ -38,7 +38,7 @@ struct UndeleteCommandTests {
             let shown = Recorder()
             #expect(await shown.run(Self.question, at: address) == .unsafe)
             for words in [
-                "/o/1          2 KiB   revision 9   revision 104", "2 keys to restore, 4 KiB in all", "--deleted-until 104",
+                "/o/1          2 KiB   revision 9   revision 104", "2 keys to restore, 4 KiB in total", "--deleted-until 104",
                 "written again after they were deleted:\n  /o/3", "--ended-leases", "3 changed keys", "--to-revision 98",
             ] {
                 #expect(shown.out.contains(words), "\(words): \(shown.out)")
@@ -65,7 +65,7 @@ struct UndeleteCommandTests {
             let done = Recorder()
             #expect(await done.run(Self.question + ["--approve", "--list", "abc"], at: address) == .done)
             #expect(
-                done.out.contains("came back: 5 keys\nskipped, because they were written in the meantime:\n  /o/7\n"),
+                done.out.contains("restored: 5 keys\nskipped, because they were written in the meantime:\n  /o/7\n"),
                 "\(done.out)")
             let order = try UndeleteRequest(json: try #require(controller.requests.first).body)
             #expect(order.isApproved && order.list == "abc")

@@ -61,7 +61,7 @@ import Testing
         let clients = DrillClients(etcd, load: DrillLoad(), prefix: "drill", clock: TestClock.skippingSleeps(), seed: 7)
         var report = Self.report(from: .seconds(1), to: .seconds(2), recovery: nil)
         try await clients.judge(&report, objectives: DrillObjectives(), endpoints: ["a"])
-        #expect(report.steps[0].objectives.map(\.measured).dropFirst() == ["not recovered", "not known"])
+        #expect(report.steps[0].objectives.map(\.measured).dropFirst() == ["not recovered", "unknown"])
         #expect(report.violations.count == 1)
     }
 }

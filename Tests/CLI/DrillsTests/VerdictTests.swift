@@ -90,7 +90,7 @@ import Testing
         let report = history.judged(from: 900, recovery: nil, answers: false)
         let step = report.steps[0]
         #expect(step.withoutWrites == .milliseconds(3_009))
-        #expect(step.objectives.map(\.measured) == ["3.01s", "not recovered", "not known"])
+        #expect(step.objectives.map(\.measured) == ["3.01s", "not recovered", "unknown"])
         #expect(step.objectives.allSatisfy { !$0.isPassed })
         #expect(report.violations.count == 1)
     }

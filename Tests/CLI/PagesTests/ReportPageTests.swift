@@ -22,7 +22,7 @@ struct ReportPageTests {
             try write(Pages.report(json: report.document.json()), to: "\(directory)/\(name).html")
         }
         let drawn = try await Browser.elements(of: "file://\(directory)/member-loss.html")
-        for text in ["✕ Failed", "were answered for 3.4 s; 2 s is allowed", "37 lost writes", "StartMember", ">down<"] {
+        for text in ["✕ Failed", "were unavailable for 3.4 s; 2 s is allowed", "37 lost writes", "StartMember", ">down<"] {
             #expect(drawn.contains(text), "\(text)")
         }
     }

@@ -178,7 +178,7 @@ import YAML
             let record = try await api.apply("me", "", metadata: ", managedFields: [{manager: me}]")
             #expect(record.code == 400 && record.message.contains("managedFields"))
             let gone = try await api.apply("me", "", metadata: ", uid: 1c7d3a52-0000-4000-8000-000000000000")
-            #expect(gone.code == 409 && gone.message.contains("is gone"))
+            #expect(gone.code == 409 && gone.message.contains("no longer exists"))
             try await api.apply("me", "replicas: 5")
             #expect(try await api.apply("me", "replicas: 99").code == 422)
             #expect(try await api.cluster().spec.replicas == 5)

@@ -52,7 +52,7 @@ import YAML
             let replicas = try #require(spec.first)
             #expect(replicas.name == "replicas")
             let note = try Self.fields(replicas.value, 4).map { String(decoding: $0, as: UTF8.self) }
-            #expect(note.count == 1 && note[0].hasPrefix("How many members"))
+            #expect(note.count == 1 && note[0].hasPrefix("The number of members"))
             let type = try #require(Self.entries(cluster, 31).first)
             let said = try #require(Self.fields(type.value, 2).first)
             #expect(type.name == Self.typeKey && Node.read(yaml: said).first?.root == .sequence([Self.type("EtcdCluster")]))

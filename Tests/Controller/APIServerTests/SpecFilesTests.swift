@@ -179,7 +179,7 @@ struct SpecFilesTests {
         #expect(try await desk.cluster("stock")?.spec.replicas == 5)
         #expect(try await desk.cluster("gone") == nil)
         #expect(try await desk.restores().isEmpty)
-        let told = desk.log.all.first { $0.hasPrefix("EtcdCluster gone is not made") }
+        let told = desk.log.all.first { $0.hasPrefix("EtcdCluster gone is not re-created") }
         #expect(told?.contains("quorate apply -f /specs/a.yaml") == true)
         let note = try #require(try await desk.note("stock"))
         #expect(

@@ -69,7 +69,8 @@ struct AccessTests {
             #expect(decision.restores.isEmpty && decision.action == nil, "\(decision.why)")
         }
         #expect(play.status.phase == .quorumLost && Self.condition("Quorate", play)?.status == .false)
-        #expect(play.status.blocked.contains { $0.action == "Restore" && $0.reason.contains("orders-1 runs, and refuses") })
+        #expect(
+            play.status.blocked.contains { $0.action == "Restore" && $0.reason.contains("orders-1 is running, but refuses") })
     }
 
     @Test("Where etcd refuses changes alone, none of members is begun, and the rest goes on")
@@ -106,7 +107,7 @@ struct AccessTests {
         #expect(play.actions.isEmpty, "\(play.actionNames)")
         #expect(play.voters == voters && play.model.movedAside.isEmpty)
         #expect(Self.condition("ClusterIDMismatch", play)?.status == .true)
-        #expect(play.status.members[1].errors.first?.contains("another cluster, bad, answers") == true)
+        #expect(play.status.members[1].errors.first?.contains("another cluster (bad) responds") == true)
         // Not even when all of them are out of sight.
         for name in ["orders-1", "orders-3"] { play.model.change(name) { $0.stranger = 0xbad } }
         for _ in 0..<200 {
@@ -126,7 +127,7 @@ struct AccessTests {
             EtcdError(.unauthenticated, "etcdserver: invalid auth token"),
         ] {
             #expect(error.needsUser && !error.mayHaveHappened && error.reason == "Refused", "\(error)")
-            #expect(error.explanation.contains("etcd's users are on"))
+            #expect(error.explanation.contains("authentication is enabled"))
         }
         for error in [
             EtcdError(.unauthenticated, "the server is not trusted", isUnsent: true), EtcdError(.unavailable, "no answer"),

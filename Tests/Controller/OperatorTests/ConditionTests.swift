@@ -140,7 +140,7 @@ struct ConditionTests {
         play.now = next + .seconds(301)
         play.step()
         #expect(Self.condition("BackupReady", play.status)?.reason == "SnapshotOverdue")
-        #expect(play.cluster.troubles.map(\.what) == ["Backups fail"])
+        #expect(play.cluster.troubles.map(\.what) == ["Backups failing"])
 
         play.model.snapshots = []
         play.step()

@@ -128,7 +128,7 @@ struct JobTests {
         play.requests.restores = [Self.restore("real", approved: true)]
         play.step(for: .seconds(10))
         #expect(play.actionNames == ["ResolveTarget", "Start"] && play.jobs.isEmpty && play.isSettled)
-        #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains("has quorum again") })
+        #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains("has regained quorum") })
     }
 
     @Test("No snapshot is chosen for verification while retention removes some")

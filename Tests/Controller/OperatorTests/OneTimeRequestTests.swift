@@ -115,7 +115,7 @@ struct OneTimeRequestTests {
             let ending = Self.endings(&play, turns: 100)["r"]
             #expect(ending?.phase == (isDone ? RestorePhase.succeeded : .failed), "\(age) s old")
             #expect(play.actionNames.contains("Restore") == isDone)
-            if !isDone { #expect(ending?.reason == "Expired" && ending?.message.contains("had not begun") == true) }
+            if !isDone { #expect(ending?.reason == "Expired" && ending?.message.contains("before it started") == true) }
         }
     }
 
@@ -183,7 +183,7 @@ struct OneTimeRequestTests {
         let endings = Self.endings(&play, turns: 200)
         #expect(play.actionNames.count { $0 == "Restore" } == 1)
         #expect(endings["a"]?.phase == .succeeded && endings["b"]?.phase == .succeeded)
-        #expect(endings["b"]?.report == endings["a"]?.report && endings["b"]?.message.contains("same order as a") == true)
+        #expect(endings["b"]?.report == endings["a"]?.report && endings["b"]?.message.contains("Duplicate of a") == true)
     }
 
     @Test("It is still the same while the new cluster grows; but not once that is lost too, or its owner was shown a plan")
@@ -248,11 +248,11 @@ struct OneTimeRequestTests {
             play.requests.restores[0].spec.approved = true
             let ending = Self.endings(&play)["plan"]
             #expect(!play.actionNames.contains("Restore") && ending?.reason == "Outdated", "\(ending?.message ?? "-")")
-            #expect(ending?.message.contains("quorate restore orders shows what") == true)
+            #expect(ending?.message.contains("quorate restore orders shows a new plan") == true)
             return ending
         }
-        #expect(ending { $0.model.snapshots = [] }?.message.contains("is gone") == true)
-        #expect(ending { $0.model.snapshots[0].sha256 = "another" }?.message.contains("is gone") == true)
+        #expect(ending { $0.model.snapshots = [] }?.message.contains("no longer exists") == true)
+        #expect(ending { $0.model.snapshots[0].sha256 = "another" }?.message.contains("no longer exists") == true)
         let other = ending { $0.requests.restores[0].status.basis?.clusterID = "beef" }
         #expect(other?.message.contains("the plan was made for cluster beef") == true)
         let lost = ending(3) { play in
@@ -281,7 +281,7 @@ struct OneTimeRequestTests {
             play.requests.restores[0].spec.approved = true
             let ending = Self.endings(&play)["plan"]
             #expect(ending?.reason == "Outdated" && !play.actionNames.contains("Restore"))
-            #expect(ending?.message.contains(isBack ? "has quorum again" : "the data of orders-3 is gone") == true)
+            #expect(ending?.message.contains(isBack ? "has regained quorum" : "the data of orders-3 has disappeared") == true)
         }
     }
 

@@ -36,7 +36,7 @@ struct PlanFileTests {
     @Test(
         "A file that is refused, or not read yet, is told of with the reason, whether there is something to do or not",
         arguments: [
-            ("SpecRejected", "refused"), ("NotRead", "not been read yet"),
+            ("SpecRejected", "rejected"), ("NotRead", "not been read yet"),
             ("Duplicate", "The cluster is defined in more than one"),
         ])
     func problems(reason: String, word: String) throws {

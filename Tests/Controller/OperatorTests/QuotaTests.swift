@@ -32,7 +32,7 @@ struct QuotaTests {
         for _ in 0..<20 { play.step() }
         #expect(play.actions.isEmpty)
         let blocked = try #require(play.status.blocked.first { $0.action == "Change the quota" })
-        #expect(blocked.reason.contains("Members keep 2Gi") && blocked.unblockedWhen.contains("556Mi or more"))
+        #expect(blocked.reason.contains("Members keep the quota of 2Gi") && blocked.unblockedWhen.contains("556Mi or more"))
         let updated = play.status.conditions.first { $0.type == "AllMembersUpdated" }
         #expect(updated?.status == .false && updated?.reason == "QuotaTooSmall")
 

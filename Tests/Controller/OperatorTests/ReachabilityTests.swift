@@ -86,7 +86,7 @@ struct ReachabilityTests {
             : "The host a, which runs \(member), does not respond."
         #expect(places(play).map(\.message) == [message])
         let error = play.status.members.first { $0.name == member }?.errors.last
-        #expect(error == (inPods ? "its pod does not answer" : "its machine a does not answer"))
+        #expect(error == (inPods ? "its pod does not respond" : "its host a does not respond"))
         // The status is stored now and then only: what it says is old.
         var input = play.input
         for isCut in [true, false] {

@@ -187,9 +187,9 @@ struct ReleaseTests {
     @Test(
         "A leap is refused, and changes nothing",
         arguments: [
-            (EngineType.etcd, "3.5.30", "3.7", "UpgradeRefused", "give 3.6 first"),
-            (.etcd, "3.7", "3.5", "DowngradeRefused", "give 3.6 first"),
-            (.etcd, "3.5.1", "3.6", "UpgradeRefused", "follow on 3.5.26 or later"),
+            (EngineType.etcd, "3.5.30", "3.7", "UpgradeRefused", "set 3.6 first"),
+            (.etcd, "3.7", "3.5", "DowngradeRefused", "set 3.6 first"),
+            (.etcd, "3.5.1", "3.6", "UpgradeRefused", "requires 3.5.26 or later"),
         ])
     func leap(_ kind: EngineType, _ old: String, _ new: String, _ reason: String, _ message: String) throws {
         var play = Self.play(kind, old)

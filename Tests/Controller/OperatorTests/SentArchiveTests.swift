@@ -287,7 +287,7 @@ struct SentArchiveTests {
         bucket.isAway(true)
         await machine.send()
         let seen = try #require(await machine.look())
-        #expect(seen.failure?.contains("Archiving starts once s3://etcd/orders answers") == true)
+        #expect(seen.failure?.contains("Archiving starts once s3://etcd/orders responds") == true)
         #expect(seen.spool == nil && seen.clusterID.isEmpty)
         #expect(try machine.disk.stat("\(Machine.spool)/abc-0000000000000000") == nil)
         bucket.isAway(false)

@@ -114,6 +114,6 @@ struct TakeOverTests {
         }
         for _ in 0..<50 { play.step() }
         #expect(play.actions.isEmpty)
-        #expect(play.status.blocked.contains { $0.reason.contains("no process of etcd-3 is found") }, "\(play.status.blocked)")
+        #expect(play.status.blocked.contains { $0.reason.contains("no process of etcd-3 was found") }, "\(play.status.blocked)")
     }
 }

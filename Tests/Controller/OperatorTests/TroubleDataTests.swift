@@ -37,7 +37,7 @@ struct TroubleDataTests {
         #expect(joins < goes, "\(names)")
         #expect(names.count { $0 == "RemoveMember" } == 1, "\(names)")
         let event = try #require(play.events.first { $0.reason == "MemberDiffers" })
-        #expect(event.type == .warning && event.message.hasPrefix("\(bad) has other data than the majority"))
+        #expect(event.type == .warning && event.message.hasPrefix("\(bad) has different data from the majority"))
         #expect(play.run { Self.condition($0)?.status == .false })
     }
 
@@ -138,7 +138,7 @@ struct TroubleDataTests {
         var input = TroubleInput(histories: [:], cluster: Play().cluster, now: Timestamp(seconds: 1_800_000_000))
         input.data.follow(DataComparison(number: 1, revision: 7, hashes: [1: 5, 2: 5]))
         #expect(TroubleKind.memberDiffers.verdict(input, nil, isNew: false).status == .false)
-        input.data.follow(DataComparison(number: 2, revision: 0, hashes: [:], failure: "orders-2 does not answer"))
+        input.data.follow(DataComparison(number: 2, revision: 0, hashes: [:], failure: "orders-2 does not respond"))
         let verdict = TroubleKind.memberDiffers.verdict(input, nil, isNew: false)
         #expect(verdict.status == .unknown && verdict.reason == "NotCompared")
         let passed = Condition(

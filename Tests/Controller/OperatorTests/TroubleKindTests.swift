@@ -249,7 +249,7 @@ struct TroubleKindTests {
         let slow = Self.input(histories)
         #expect(TroubleKind.all.filter { $0.detect(slow) != nil }.map(\.type) == ["SlowLog"])
         let cause = try #require(TroubleKind.slowLog.detect(slow))
-        #expect(cause.message.hasPrefix("The leader changed 5 times in 15 minutes. The likely cause: Fsync"))
+        #expect(cause.message.hasPrefix("The leader changed 5 times in 15 minutes. The likely cause: WAL fsync"))
         histories["orders-2"] = histories["orders-3"]
         let found = try #require(TroubleKind.leaderUnstable.detect(Self.input(histories)))
         #expect(found.value == 5 && found.reason == "FrequentElections")

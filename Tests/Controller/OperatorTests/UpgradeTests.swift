@@ -66,7 +66,7 @@ struct UpgradeTests {
             #expect(observed.processes.map(\.place.name) == ["orders-1", "orders-2", "orders-3"])
             #expect(
                 observed.strangers.count == 1
-                    && observed.strangers[0].hasPrefix("/srv/data/orders/orders-4 has no owner's mark"))
+                    && observed.strangers[0].hasPrefix("/srv/data/orders/orders-4 has no recorded owner"))
         }
         var other = cluster
         (other.metadata.uid, other.metadata.namespace, other.status.clusterID) = ("u2", "team", "abc")

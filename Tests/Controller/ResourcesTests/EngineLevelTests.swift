@@ -43,10 +43,10 @@ struct EngineLevelTests {
     @Test(
         "A leap is refused, and the refusal says which version comes next",
         arguments: [
-            (["3.4.23"], "3.6", "orders-1 runs 3.4.23: give 3.5 first, and 3.6 once"),
-            (["3.5.30"], "3.7", "orders-1 runs 3.5.30: give 3.6 first, and 3.7 once"),
-            (["3.7.1"], "3.5", "orders-1 runs 3.7.1: give 3.6 first, and 3.5 once"),
-            (["3.6.14", "3.5.30"], "3.7", "orders-2 runs 3.5.30: give 3.6 first"),
+            (["3.4.23"], "3.6", "orders-1 runs 3.4.23: set 3.5 first, and 3.6 once"),
+            (["3.5.30"], "3.7", "orders-1 runs 3.5.30: set 3.6 first, and 3.7 once"),
+            (["3.7.1"], "3.5", "orders-1 runs 3.7.1: set 3.6 first, and 3.5 once"),
+            (["3.6.14", "3.5.30"], "3.7", "orders-2 runs 3.5.30: set 3.6 first"),
             (["3.5.1"], "3.4", "etcd 3.4 cannot read what 3.5.1 wrote, which orders-1 runs: stay on 3.5"),
             (["3.6.14"], "3.4", "etcd 3.4 cannot read what 3.6.14 wrote, which orders-1 runs: stay on 3.6"),
             (["3.5.26", "3.5.25"], "3.6", "follow on 3.5.26 or later, and orders-2 runs 3.5.25"),

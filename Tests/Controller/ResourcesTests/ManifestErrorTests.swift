@@ -29,8 +29,8 @@ import YAML
         ("engine: {type: etcd}", #"5:18: spec.engine.type: "etcd": must be Native or Etcd; did you mean Etcd?"#),
         (
             "engine: {type: Native, version: '3.4'}",
-            #"5:35: spec.engine.version: "3.4": the native engine supports etcd 3.5 to 3.7: set version "#
-                + #""3.5", "3.6", "3.7" or use type: Etcd"#
+            #"5:35: spec.engine.version: "3.4": the native engine supports etcd 3.5 to 3.7: set version to "3.5", "3.6" "#
+                + #"or "3.7", omit it, or use type: Etcd"#
         ),
         ("engine: {version: 3.5}", #"5:21: spec.engine.version: 3.5: must be a string; write "3.5""#),
         (
@@ -116,7 +116,7 @@ import YAML
             "backup: {timeZone: ../etc}",
             #"5:22: spec.backup.timeZone: "../etc": must be a time zone such as Europe/Berlin or UTC"#
         ),
-        ("backup: {suspend: yes}", #"5:21: spec.backup.suspend: "yes": must be true or false"#),
+        ("backup: {suspend: maybe}", #"5:21: spec.backup.suspend: "maybe": must be true or false"#),
         (
             "backup: {retention: {keepLast: 0}}",
             "5:34: spec.backup.retention.keepLast: 0: must be 1 to 100000"
@@ -265,8 +265,8 @@ import YAML
                 + #"letter or digit first and last"#
         ),
         (
-            "kind: EtcdSnapshot\napiVersion: quorate.dev/v1alpha1\nmetadata: {name: a, selfLink: x}\nspec: {clusterRef: b}",
-            "3:21: metadata.selfLink: unknown field; the known fields are annotations, creationTimestamp, "
+            "kind: EtcdSnapshot\napiVersion: quorate.dev/v1alpha1\nmetadata: {name: a, whatever: x}\nspec: {clusterRef: b}",
+            "3:21: metadata.whatever: unknown field; the known fields are annotations, creationTimestamp, "
                 + "deletionTimestamp, finalizers, generation, labels, managedFields, name, namespace, resourceVersion, "
                 + "uid"
         ),
@@ -384,7 +384,7 @@ import YAML
     @Test(arguments: [
         (
             "replicas: 4",
-            "5:13: spec.replicas: 4: an even number of members tolerates no more failures than 3 do"
+            "5:13: spec.replicas: 4: an even number of members tolerates no more failures than 3"
         ),
         (
             "storage: {quota: 9Gi}",

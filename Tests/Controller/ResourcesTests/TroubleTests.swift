@@ -43,21 +43,21 @@ struct TroubleTests {
         "Each trouble has a few words, and a command for this cluster where one helps",
         arguments: [
             ("Quorate", Condition.Status.false, "QuorumLost", "No quorum", "quorate restore orders"),
-            ("Available", .false, "NoLeader", "Not available", "quorate describe ec orders"),
+            ("Available", .false, "NoLeader", "Not available", "quorate logs orders"),
             ("Available", .unknown, "RuntimeUnreadable", "Cannot be observed", ""),
             ("AlarmsActive", .true, "NOSPACE of orders-1", "Database full", ""),
             ("AlarmsActive", .true, "CORRUPT of orders-1", "Data differs between members", "etcdctl alarm disarm"),
             ("DataLost", .true, "LastCopy", "Data on no disk", "quorate snapshot orders"),
             ("StatusStored", .false, "NoSpace", "Status may be stale", ""),
-            ("Degraded", .true, "UnhealthyMembers", "Member down", "quorate describe ec orders"),
-            ("Degraded", .true, "EngineMissing", "Controller error", "quorate describe ec orders"),
-            ("BackupReady", .false, "SnapshotFailed", "Backups fail", "quorate snapshot orders"),
+            ("Degraded", .true, "UnhealthyMembers", "Member down", "quorate logs orders"),
+            ("Degraded", .true, "EngineMissing", "Controller error", "quorate plan orders"),
+            ("BackupReady", .false, "SnapshotFailed", "Backups failing", "quorate snapshot orders"),
             ("BackupReady", .false, "NoSnapshot", "No snapshot", "quorate snapshot orders"),
-            ("BackupReady", .false, "SnapshotOverdue", "Backups fail", "quorate describe ec orders"),
+            ("BackupReady", .false, "SnapshotOverdue", "Backups failing", "quorate plan orders"),
             ("BackupVerified", .false, "SnapshotDamaged", "Backup damaged", "quorate snapshot orders"),
-            ("BackupVerified", .unknown, "NotProven", "Backup not verified", "the schedule."),
+            ("BackupVerified", .unknown, "NotProven", "Backup not verified", "on schedule."),
             ("BackupReady", .unknown, "StoreUnreadable", "Backups cannot be read", "quorate snapshot orders"),
-            ("BackupReady", .unknown, "StoreFull", "Backups cannot be read", "spec.backup.retention"),
+            ("BackupReady", .unknown, "StoreFull", "Backups cannot be read", "spec.backup.retention."),
             ("Synced", .false, "SpecRejected", "Spec file refused", ""),
             ("Synced", .false, "SpecRefused", "Spec refused", "kubectl edit etcdcluster orders"),
             ("AllMembersUpdated", .false, "DowngradeRefused", "Change refused", ""),
@@ -82,7 +82,7 @@ struct TroubleTests {
         let troubles = cluster.troubles(at: Self.now)
         #expect(
             troubles.map(\.what) == [
-                "Members of another cluster", "No quorum", "Backups fail", "Spec file refused",
+                "Members of another cluster", "No quorum", "Backups failing", "Spec file refused",
                 "Blocked: Retention",
             ])
         #expect(troubles.map(\.isGrave) == [true, true, false, false, false])
@@ -105,7 +105,7 @@ struct TroubleTests {
         var cluster = Self.cluster()
         cluster.status.blocked = [
             Self.blocked("Defragment orders-2", "not every member is healthy", until: "every member is healthy"),
-            Self.blocked("Start orders-2", "it exited", until: "it is restarted after a backoff"),
+            Self.blocked("Start orders-2", "it ended by itself", until: "it is started again after a pause"),
         ]
         #expect(cluster.troubles.isEmpty)
         cluster.status.blocked = [Self.blocked("Provision orders-4", "no machine is free", until: "another host joins")]

@@ -14,7 +14,7 @@ struct VerdictTests {
             switch self {
             case .none: "it presented no certificate"
             case .stranger: "was issued by \"other\", which is not among the trusted CAs"
-            case .expired: "ended at"
+            case .expired: "expired at"
             case .early: "is not valid before"
             case .revoked: "is revoked"
             case .good, .server, .otherHost: nil

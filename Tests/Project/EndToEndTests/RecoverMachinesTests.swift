@@ -24,7 +24,7 @@ extension EndToEnd {
                     let listen = ["--join-listen", "\(site.machines.address(of: "c")):7301", "--listen", site.socket]
                     let found = ["run", "--recover", "--store", record, "--key-file", "\(site.path)/secrets.key"]
                     let looked = try await site.run(on: "c", found + ["--data-dir", "\(site.path)/c"])
-                    #expect(looked.exitCode == 3 && looked.text.contains("on the machines a, b, d"), "\(looked.text)")
+                    #expect(looked.exitCode == 3 && looked.text.contains("on the hosts a, b, d"), "\(looked.text)")
                     let next = try site.start(on: "c", found + ["--approve", "--data-dir", "\(site.path)/c"] + listen)
                     defer { next.killAndWait() }
                     let taken = try await site.awaitsSettled(3)

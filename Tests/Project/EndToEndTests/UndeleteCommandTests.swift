@@ -61,7 +61,7 @@ extension EndToEnd {
                     "restore", "orders", "--prefix", "/orders/", "--before-delete", "/orders/217")
                 #expect(asked.exitCode == 3, "\(asked.text)")
                 for words in [
-                    "112 keys to restore, 1.3 MiB in all", "by revision \(mistake)", "1 changed key and 1 new key",
+                    "112 keys to restore, 1.3 MiB in total", "by revision \(mistake)", "1 changed key and 1 new key",
                 ] {
                     #expect(asked.text.contains(words), "\(words): \(asked.text)")
                 }
@@ -78,7 +78,7 @@ extension EndToEnd {
                 // And less: a key that somebody writes stays as it is.
                 try await keys.put("/orders/23", [4])
                 let done = try await Quorate.run(Self.approval(refused), in: stage.path, server: stage.controller.url)
-                #expect(done.exitCode == 0 && done.text.contains("came back: 111 keys"), "\(done.text)")
+                #expect(done.exitCode == 0 && done.text.contains("restored: 111 keys"), "\(done.text)")
                 var expected = before.merging(damaged) { $1 }
                 (expected[Array("/orders/22".utf8)], expected[Array("/orders/23".utf8)]) = ([3], [4])
                 #expect(try await keys.all() == expected)
@@ -99,7 +99,7 @@ extension EndToEnd {
             _ = try await keys.connection.compact(CompactionRequest(revision: deleted + 1))
             let done = try await stage.quorate(
                 "restore", "orders", "--prefix", "/late/", "--before-delete", "/late/1", "--approve", timeout: .seconds(60))
-            #expect(done.exitCode == 0 && done.text.contains("came back: 2 keys"), "\(done.text)")
+            #expect(done.exitCode == 0 && done.text.contains("restored: 2 keys"), "\(done.text)")
             let found = try await keys.all()
             let wanted: [(String, [UInt8])] = [("1", [1]), ("2", []), ("3", [3])]
             for (key, value) in wanted { #expect(found[Array("/late/\(key)".utf8)] == value, "\(key)") }

@@ -139,7 +139,7 @@ struct EngineTests {
             try machine.write("x", to: place.dataDirectory + "/member/snap/db")
             try machine.write("", to: place.dataDirectory + "/member/wal/0000000000000000-0000000000000000.wal")
             let error = await fails(.refused) { try await runtime.start("unfit-1", of: cluster, with: options([place])) }
-            #expect("\(error as Any)".contains("3.7.1 stops at \(place.dataDirectory)"))
+            #expect("\(error as Any)".contains("3.7.1 cannot read \(place.dataDirectory)"))
         }
     }
 

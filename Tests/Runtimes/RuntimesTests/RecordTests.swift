@@ -49,7 +49,7 @@ struct RecordTests {
             try await runtime.keep(Self.record(old), of: old)
             try await runtime.keep(Self.record(new), of: new)
             let error = await fails(.refused) { try await runtime.tend(old) }
-            #expect(error?.message.hasPrefix("another controller took default/orders over") == true)
+            #expect(error?.message.hasPrefix("another controller took over default/orders") == true)
             await fails(.refused) { try await runtime.keep(Self.record(old), of: old) }
             await fails(.refused) { try await runtime.provision("orders-2", of: old) }
             await fails(.refused) { try await runtime.stop("orders-1", of: old, grace: .zero) }

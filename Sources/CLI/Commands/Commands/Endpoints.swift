@@ -28,8 +28,8 @@ struct Endpoints: ControllerCommand {
             throw CommandError(
                 .failed,
                 """
-                no member of \(self.name) is ready; the cluster's phase is \(cluster.status.phase.rawValue)\n  To see why:  \
-                quorate describe ec \(self.name)
+                no member of \(self.name) is ready; the cluster's phase is \(cluster.status.phase.rawValue)
+                  To see why:  quorate describe ec \(self.name)
                 """)
         }
         context.print(urls.joined(separator: ","))

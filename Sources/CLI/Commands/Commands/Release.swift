@@ -68,9 +68,9 @@ struct Release: ControllerCommand {
             throw CommandError(
                 .unsafe,
                 """
-                nothing was changed: \(far.map(\.name).joined(separator: ", ")) would have no systemd unit on other hosts\n  \
-                On those hosts:  quorate release \(self.name) --units-only --server ADDRESS\n  Then here:       quorate \
-                release \(self.name) --approve --elsewhere-done
+                nothing was changed: \(far.map(\.name).joined(separator: ", ")) would have no systemd unit on other hosts
+                  On those hosts:  quorate release \(self.name) --units-only --server ADDRESS
+                  Then here:       quorate release \(self.name) --approve --elsewhere-done
                 """)
         }
         try self.write(

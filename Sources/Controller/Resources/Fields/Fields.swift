@@ -144,7 +144,7 @@ package struct Fields {
         } write: {
             .string($0)
         }
-        self.field(name, &value, format, "Must be \(text).", .required)
+        self.field(name, &value, format, "The value must be \(text).", .required)
     }
 
     /// A documented field that this version does not support, and therefore refuses.

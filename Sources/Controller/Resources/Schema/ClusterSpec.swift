@@ -14,7 +14,7 @@ extension EtcdClusterSpec: Fielded {
             "runtime", &self.runtime, .object,
             "Where members run: in pods, on hosts with agents, or as processes on the controller's host.")
         list.field("storage", &self.storage, .object, "Storage limits of each member.")
-        list.field("options", &self.options, .object, "etcd options. A change causes a rolling restart.")
+        list.field("options", &self.options, .object, "Options of etcd. A change causes a rolling restart.")
         list.field(
             "tls", &self.tls, .object, "TLS for clients and peers. With {}, the controller issues the certificates.")
         list.field(
@@ -25,7 +25,7 @@ extension EtcdClusterSpec: Fielded {
         list.field(
             "backup", &self.backup, .object,
             "The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.")
-        list.field("maintenance", &self.maintenance, .object, "Compaction and defragmentation.")
+        list.field("maintenance", &self.maintenance, .object, "When to compact and defragment.")
         list.field("recovery", &self.recovery, .object, "What to do when a member or quorum is lost.")
         list.field(
             "bootstrap", &self.bootstrap, .object,
@@ -236,7 +236,7 @@ extension BackupSpec: Fielded {
     package static var blank: BackupSpec { BackupSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("store", &self.store, .object, "The backup store.")
+        list.field("store", &self.store, .object, "Where backups are stored.")
         list.field(
             "supersedes", &self.supersedes, .text,
             "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take "

@@ -37,7 +37,7 @@ extension EtcdClusterStatus: Fielded {
         list.field(
             "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
         list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
-        list.field("conditions", &self.conditions, .list(of: .object), "The cluster's conditions.")
+        list.field("conditions", &self.conditions, .list(of: .object), "The conditions of the cluster.")
     }
 }
 
@@ -52,7 +52,7 @@ extension MemberStatus: Fielded {
         list.field("endpoint", &self.endpoint, .text, "The member's client URL.")
         list.field("peerURL", &self.peerURL, .text, "The member's peer URL.")
         list.field("host", &self.host, .text, "The host or node that the member runs on.", isOmitted: self.host.isEmpty)
-        list.field("pid", &self.pid, .integer, "Its process ID. Absent while it is not running.")
+        list.field("pid", &self.pid, .integer, "The member's process ID. Absent while it is not running.")
         list.field("dataDirectory", &self.dataDirectory, .text, "The member's data directory.")
         list.field(
             "engine", &self.engine, .text, "Native or Etcd. Absent until it is known.", isOmitted: self.engine.isEmpty)
@@ -62,7 +62,7 @@ extension MemberStatus: Fielded {
             isOmitted: !self.runsOldProgram)
         list.field("dbSize", &self.dbSize, .integer, "The size of the database file, in bytes.")
         list.field("dbSizeInUse", &self.dbSizeInUse, .integer, "The bytes in use. Defragmentation frees the rest.")
-        list.field("raftTerm", &self.raftTerm, .integer, "Its Raft term.")
+        list.field("raftTerm", &self.raftTerm, .integer, "The member's Raft term.")
         list.field("raftIndex", &self.raftIndex, .integer, "The index of its last Raft entry.")
         list.field(
             "unreachable", &self.isUnreachable, .bool, "Whether its host or pod is unreachable.",
@@ -156,7 +156,7 @@ extension OperationStatus: Fielded {
     package mutating func fields(_ list: inout Fields) {
         // A type that this program does not know is an error: a change in flight must not be taken for another.
         list.field("type", &self.type, .choice, "The type of the operation.", .required)
-        list.field("step", &self.step, .text, "The current step.", .required)
+        list.field("step", &self.step, .text, "The operation's current step.", .required)
         list.field("startedAt", &self.startedAt, .timestamp, "When the operation started.", .required)
         list.field("intent", &self.intent, .text, "What the operation does, and why.")
         list.field("member", &self.member, .text, "The member that is being changed, if any.")
@@ -170,7 +170,7 @@ extension BlockedAction: Fielded {
     }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("action", &self.action, .text, "The blocked action.", .required)
+        list.field("action", &self.action, .text, "The action that is blocked.", .required)
         list.field("reason", &self.reason, .text, "Why it is blocked.")
         list.field("since", &self.since, .timestamp, "When it became blocked.", .required)
         list.field("unblockedWhen", &self.unblockedWhen, .text, "What would unblock it.")

@@ -65,7 +65,7 @@ extension EtcdCluster: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The observed state, and what the controller is doing.")
     }
 
@@ -80,8 +80,8 @@ extension EtcdSnapshot: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "The desired state.", .required)
-        list.observed("status", &self.status, .object, "Its result.")
+        list.field("spec", &self.spec, .object, "The object's desired state.", .required)
+        list.observed("status", &self.status, .object, "The result of the request.")
     }
 
     public var document: Node { self.written }
@@ -95,7 +95,7 @@ extension EtcdRestore: Fielded {
         list.constant("apiVersion", apiVersion)
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
-        list.field("spec", &self.spec, .object, "The desired state.", .required)
+        list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The progress of the restore.")
     }
 

@@ -7,7 +7,7 @@ extension ObjectMeta: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.acceptUnknownFromStore()
         list.field("name", &self.name, .label, "At most 63 lower-case letters, digits and hyphens.", .required)
-        list.field("namespace", &self.namespace, .label, "The object's namespace.")
+        list.field("namespace", &self.namespace, .label, "The namespace of the object.")
         list.observed("uid", &self.uid, .text, "Assigned at creation, and never reused.", isOmitted: self.uid.isEmpty)
         list.observed(
             "resourceVersion", &self.resourceVersion, .text,

@@ -85,7 +85,7 @@ extension RestoreResult: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("artifact", &self.artifact, .object, "The snapshot that the restore starts from, if any.")
-        list.field("target", &self.target, .target, "The requested target.")
+        list.field("target", &self.target, .target, "The target that was requested.")
         list.field("resolved", &self.resolved, .text, "A description of what the target resolved to.")
         list.field("revision", &self.revision, .integer, "The revision that is restored. 0 until it is known.")
         list.field(

@@ -171,6 +171,6 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, source: members, namespace: shop, cluster: SlowLog, instance: x}
       exp_annotations:
-        summary: "shop/SlowLog: x takes 1.019s to make its log durable."
+        summary: "shop/SlowLog: WAL fsync takes 1.019s on x."
         description: "Start a controller: it reports which member is the cause, and the fix."
         runbook_url: "docs/troubles.md#slowlog"
