@@ -14,7 +14,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Platform", "CPlatform"),
         Module("YAML", "CLibYAML"),
         Module("Domain", "Platform YAML"),
-        Module("HTTPClients", "AsyncHTTPClient NIOCore"),
+        Module("HelperPrograms"),
+        Module("HTTPClients", "Platform AsyncHTTPClient NIOCore"),
         Module("Certificates", "Platform Crypto CryptoExtras NIOCore NIOSSL NIOTLS SwiftASN1 X509"),
         Module("HTTPServer", "Certificates Digests Platform NIOCore NIOHPACK NIOHTTP1 NIOPosix NIOSSL NIOWebSocket"),
     ],
@@ -35,7 +36,7 @@ let sources: KeyValuePairs<String, [Module]> = [
     "Backup": [
         Module("KineTable", "CSQLite Platform"),
         Module("Backups", "Digests Domain Platform YAML"),
-        Module("S3", "Backups Platform Crypto"),
+        Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
         Module("WALArchive", "Backups Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
         Module("Recovery", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
@@ -70,7 +71,8 @@ let sources: KeyValuePairs<String, [Module]> = [
     "Kubernetes": [
         Module("ManifestGenerator", "Resources YAML"),
         Module(
-            "KubernetesClient", "Certificates Domain HTTPClients Platform YAML AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL"
+            "KubernetesClient",
+            "Certificates Domain HTTPClients HelperPrograms Platform YAML AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL"
         ),
         Module(
             "KubernetesOperator",
@@ -93,7 +95,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "Commands",
             "APIServer Adoption Agents Backups CZlib Certificates ClusterState ControllerRuntime DisasterRecovery Domain",
-            "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator Member MemberCore",
+            "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer KubernetesOperator Member MemberCore",
             "Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3 Simulation WALArchive YAML ArgumentParser",
             "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
@@ -141,7 +143,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "RecoveryTests",
             "Backups Bolt Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport WALArchive",
             "WriteAheadLog YAML"),
-        Module("S3Tests", "Backups Platform S3 TestSupport"),
+        Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
     ],
     "Controller": [
         Module("ControllerTestSupport", "EtcdAPI EtcdWire Logging"),
@@ -184,7 +186,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "CommandsTests",
             "APIServer Adoption Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain Drills",
-            "EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes HTTPServer KubernetesClient",
+            "EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient",
             "KubernetesOperator ManifestGenerator Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport",
             "YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),

@@ -16,6 +16,8 @@ spec:
         credentialsFile: ./s3-credentials        # in the format of ~/.aws/credentials; default: the AWS_ variables
         addressing: Path                         # https://host/bucket; Host is https://bucket.host
         caFile: ./certs/s3-ca.crt                # default: the system's CAs
+        serverSideEncryption: aws:kms            # or AES256; default: the bucket's setting
+        kmsKeyId: alias/etcd-backups             # default: the account's key for S3
     schedule: "*/30 * * * *"
     # Archive the WAL continuously, for point-in-time recovery.
     archive: {}

@@ -1079,7 +1079,7 @@ spec:
                     items:
                       type: string
                     description: Additional etcd flags, each as --name or --name=value.
-                description: etcd options. A change causes a rolling restart.
+                description: Options of etcd. A change causes a rolling restart.
               tls:
                 type: object
                 properties:
@@ -1243,8 +1243,17 @@ spec:
                             type: string
                             minLength: 1
                             description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                          serverSideEncryption:
+                            type: string
+                            enum:
+                            - AES256
+                            - aws:kms
+                            description: Has the store encrypt objects at rest, with AES256 or aws:kms.
+                          kmsKeyId:
+                            type: string
+                            description: The ID or ARN of the key for aws:kms.
                         description: An S3-compatible bucket, instead of a directory.
-                    description: The backup store.
+                    description: Where backups are stored.
                   supersedes:
                     type: string
                     description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
@@ -1378,7 +1387,7 @@ spec:
                         description: The number of bytes that defragmentation must be able to free.
                         default: 100Mi
                     description: When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.
-                description: Compaction and defragmentation.
+                description: When to compact and defragment.
               recovery:
                 type: object
                 properties:
@@ -1557,7 +1566,7 @@ spec:
                 - Delete
                 description: "What happens to the members' data when the cluster is deleted. Retain keeps it, and SnapshotThenDelete takes a final snapshot first."
                 default: Retain
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:
@@ -1619,7 +1628,7 @@ spec:
                     pid:
                       type: integer
                       format: int32
-                      description: Its process ID. Absent while it is not running.
+                      description: "The member's process ID. Absent while it is not running."
                     dataDirectory:
                       type: string
                       description: "The member's data directory."
@@ -1644,7 +1653,7 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: Its Raft term.
+                      description: "The member's Raft term."
                     raftIndex:
                       type: integer
                       format: int64
@@ -1949,7 +1958,7 @@ spec:
                     description: The type of the operation.
                   step:
                     type: string
-                    description: The current step.
+                    description: "The operation's current step."
                   startedAt:
                     type: string
                     format: date-time
@@ -2203,7 +2212,7 @@ spec:
                   properties:
                     action:
                       type: string
-                      description: The blocked action.
+                      description: The action that is blocked.
                     reason:
                       type: string
                       description: Why it is blocked.
@@ -2246,7 +2255,7 @@ spec:
                       type: string
                       format: date-time
                       description: When the status last changed.
-                description: "The cluster's conditions."
+                description: The conditions of the cluster.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type

@@ -131,7 +131,7 @@ spec:
                     description: The number of acknowledged writes that may be lost.
                     default: 0
                 description: The objectives that each step must meet.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:

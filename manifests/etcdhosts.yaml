@@ -61,7 +61,7 @@ spec:
                 type: boolean
                 description: While true, its members are moved to other hosts, one at a time.
                 default: false
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:

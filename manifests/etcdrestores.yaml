@@ -94,7 +94,7 @@ spec:
                 type: string
                 format: date-time
                 description: The request fails if it has not started by this time. The default is ten minutes after its creation.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:
@@ -199,7 +199,7 @@ spec:
                       beforeDelete:
                         type: string
                         description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
-                    description: The requested target.
+                    description: The target that was requested.
                   resolved:
                     type: string
                     description: A description of what the target resolved to.

@@ -65,7 +65,7 @@ spec:
                 type: string
                 format: date-time
                 description: The request fails if it has not started by this time. The default is ten minutes after its creation.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:

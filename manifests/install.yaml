@@ -1089,7 +1089,7 @@ spec:
                     items:
                       type: string
                     description: Additional etcd flags, each as --name or --name=value.
-                description: etcd options. A change causes a rolling restart.
+                description: Options of etcd. A change causes a rolling restart.
               tls:
                 type: object
                 properties:
@@ -1253,8 +1253,17 @@ spec:
                             type: string
                             minLength: 1
                             description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                          serverSideEncryption:
+                            type: string
+                            enum:
+                            - AES256
+                            - aws:kms
+                            description: Has the store encrypt objects at rest, with AES256 or aws:kms.
+                          kmsKeyId:
+                            type: string
+                            description: The ID or ARN of the key for aws:kms.
                         description: An S3-compatible bucket, instead of a directory.
-                    description: The backup store.
+                    description: Where backups are stored.
                   supersedes:
                     type: string
                     description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
@@ -1388,7 +1397,7 @@ spec:
                         description: The number of bytes that defragmentation must be able to free.
                         default: 100Mi
                     description: When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.
-                description: Compaction and defragmentation.
+                description: When to compact and defragment.
               recovery:
                 type: object
                 properties:
@@ -1567,7 +1576,7 @@ spec:
                 - Delete
                 description: "What happens to the members' data when the cluster is deleted. Retain keeps it, and SnapshotThenDelete takes a final snapshot first."
                 default: Retain
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:
@@ -1629,7 +1638,7 @@ spec:
                     pid:
                       type: integer
                       format: int32
-                      description: Its process ID. Absent while it is not running.
+                      description: "The member's process ID. Absent while it is not running."
                     dataDirectory:
                       type: string
                       description: "The member's data directory."
@@ -1654,7 +1663,7 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: Its Raft term.
+                      description: "The member's Raft term."
                     raftIndex:
                       type: integer
                       format: int64
@@ -1959,7 +1968,7 @@ spec:
                     description: The type of the operation.
                   step:
                     type: string
-                    description: The current step.
+                    description: "The operation's current step."
                   startedAt:
                     type: string
                     format: date-time
@@ -2213,7 +2222,7 @@ spec:
                   properties:
                     action:
                       type: string
-                      description: The blocked action.
+                      description: The action that is blocked.
                     reason:
                       type: string
                       description: Why it is blocked.
@@ -2256,7 +2265,7 @@ spec:
                       type: string
                       format: date-time
                       description: When the status last changed.
-                description: "The cluster's conditions."
+                description: The conditions of the cluster.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
@@ -2350,7 +2359,7 @@ spec:
                 type: string
                 format: date-time
                 description: The request fails if it has not started by this time. The default is ten minutes after its creation.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:
@@ -2509,7 +2518,7 @@ spec:
                 type: string
                 format: date-time
                 description: The request fails if it has not started by this time. The default is ten minutes after its creation.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:
@@ -2614,7 +2623,7 @@ spec:
                       beforeDelete:
                         type: string
                         description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
-                    description: The requested target.
+                    description: The target that was requested.
                   resolved:
                     type: string
                     description: A description of what the target resolved to.
@@ -2814,7 +2823,7 @@ spec:
                     description: The number of acknowledged writes that may be lost.
                     default: 0
                 description: The objectives that each step must meet.
-            description: The desired state.
+            description: "The object's desired state."
           status:
             type: object
             properties:

@@ -32,7 +32,9 @@ public struct FileSnapshotStore: SnapshotStore {
 
     public func list() async throws(BackupError) -> SnapshotListing {
         let directory = self.directory
-        return try await self.threads.store.run { () throws(BackupError) in try directory.catalog().listing }
+        var listing = try await self.threads.store.run { () throws(BackupError) in try directory.catalog().listing }
+        listing.limitation = directory.files.limitation
+        return listing
     }
 
     public func conflict(

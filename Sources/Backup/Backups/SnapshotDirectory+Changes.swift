@@ -3,20 +3,19 @@ internal import YAML
 extension SnapshotDirectory {
     /// Removes what an interrupted write or removal left. What a writer may still be at work on stays.
     func sweep(_ catalog: Catalog) throws(BackupError) {
+        // An object under a retention lock, or a missing permission to clean up, costs space and must not cost a backup.
+        func attempt(_ cleanup: () throws(BackupError) -> Void) throws(BackupError) {
+            do { try cleanup() } catch { if error.code != .denied, error.code != .refused { throw error } }
+        }
         for (name, mark) in catalog.marks.sorted(by: { $0.key < $1.key }) {
             // The mark shows that its snapshot is unfinished, even if it has its name.
             let left = catalog.orphans[name].map { [$0] } ?? []
-            try self.files.removeLeftovers(left, of: mark, newest: catalog.newest)
+            try attempt { () throws(BackupError) in try self.files.removeLeftovers(left, of: mark, newest: catalog.newest) }
         }
         for name in catalog.orphans.keys.sorted() where catalog.marks[name] == nil && catalog.wasPruned(name) {
-            try self.files.remove([Self.owner(name), Self.snapshot(name)])
+            try attempt { () throws(BackupError) in try self.files.remove([Self.owner(name), Self.snapshot(name)]) }
         }
-        do throws(BackupError) {
-            try self.files.sweep()
-        } catch {
-            // Who may write need not be allowed to list what others left. That costs room, and no backup.
-            if error.code != .denied { throw error }
-        }
+        try attempt(self.files.sweep)
     }
 
     /// Records that snapshots are about to be removed, or their successors would report lost predecessors. Of two who do so at

@@ -59,6 +59,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.
     public var conflict: OwnershipConflict?
+    /// See ``BackupFiles/limitation``.
+    public var limitation: String?
 
     public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots

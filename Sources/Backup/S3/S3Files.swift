@@ -12,6 +12,13 @@ public final class S3Files: BackupFiles {
 
     public var uri: String { self.client.place.uri }
 
+    public var limitation: String? {
+        let headers = self.conditions.missing.joined(separator: " and ")
+        guard !headers.isEmpty else { return nil }
+        return "\(self.uri) does not support conditional writes (\(headers)). Objects are checked before they are written, but "
+            + "two controllers that write at the same instant could overwrite each other's backups. Never run two."
+    }
+
     /// Returns the keys and values of a Secret. It may block.
     public typealias ReadSecret = @Sendable (SecretName) throws(BackupError) -> [String: String]
 
@@ -179,7 +186,7 @@ public final class S3Files: BackupFiles {
             method: "GET", key: try self.key(name), right: "s3:GetObject", maxBytes: count, tries: tries)
         request.headers = [("range", "bytes=\(offset)-\(offset + Int64(count) - 1)")]
         request.brings = count
-        if let tag, isConditional { request.headers += ConditionalWriteProbe.headers(.unchanged(tag)) }
+        if let tag, isConditional { request.headers += ConditionSupport.standard.headers(.unchanged(tag)) }
         let refusals: Set = tag == nil ? ["InvalidRange"] : ["InvalidRange", "PreconditionFailed", "NoSuchKey"]
         let response = try self.client.call(request, accepting: refusals)
         if response.code == "InvalidRange" { return Part(bytes: [], size: 0) }
@@ -209,8 +216,14 @@ public final class S3Files: BackupFiles {
     @discardableResult
     public func put(_ name: String, _ body: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         var request = S3Request(method: "PUT", key: try self.key(name), body: body, right: "s3:PutObject")
-        try self.conditions.require(condition)
-        request.headers = ConditionalWriteProbe.headers(condition)
+        let support = try self.conditions.support(of: condition)
+        let what = condition == .absent ? "it already exists" : "it was changed concurrently"
+        let conflict = BackupError(.conflict, "\(self.client.uri(request.key)): PUT: \(what)")
+        // Without the store's help the check is not atomic; see ``limitation``.
+        if support == .missing, try self.stat(name).map({ PutCondition.unchanged($0.tag) }) ?? .absent != condition {
+            throw conflict
+        }
+        request.headers = support.headers(condition)
         let (isConditional, hashes) = (condition != .always, BodyHashes(body))
         request.hashes = hashes
         // A lost answer looks like a conflict: our own bytes there mean that it was us.
@@ -224,10 +237,7 @@ public final class S3Files: BackupFiles {
             let piece = Piece(size: body.count, sha256: hashes.sha256)
             return isConditional ? try self.find(name, [piece], tries: tries) : nil
         }
-        guard response.code.isEmpty else {
-            let what = condition == .absent ? "it already exists" : "it was changed concurrently"
-            throw BackupError(.conflict, "\(self.client.uri(request.key)): PUT: \(what)")
-        }
+        guard response.code.isEmpty else { throw conflict }
         return try self.file(name, Int64(body.count), response)
     }
 
@@ -254,9 +264,8 @@ public final class S3Files: BackupFiles {
 
     public func upload(_ name: String) throws(BackupError) -> any BackupUpload {
         _ = try self.key(name)
-        // Before gigabytes have been sent, not after.
-        try self.conditions.require(.absent)
-        return S3Upload(self, name)
+        // The probe also finds a store that refuses writes, before gigabytes have been sent.
+        return S3Upload(self, name, try self.conditions.support(of: .absent))
     }
 
     public func remove(_ names: [String]) throws(BackupError) {
@@ -279,7 +288,8 @@ public final class S3Files: BackupFiles {
         let markers = [("key-marker", "NextKeyMarker"), ("upload-id-marker", "NextUploadIdMarker")]
         var marker = ["", ""]
         while true {
-            let response = try self.client.call(request)
+            // A store that cannot list uploads has none in its response.
+            let response = try self.client.call(request, accepting: ["NotImplemented", "MethodNotAllowed", "NoSuchUpload"])
             // By the store's clock, which has written the times.
             let yesterday = (response.date ?? self.client.now) - .seconds(86_400)
             for upload in response.document?.all("Upload") ?? [] { try self.drop(upload, before: yesterday) }

@@ -6,6 +6,7 @@ internal import Synchronization
 final class S3Upload: BackupUpload {
     private let files: S3Files
     private let name: String
+    private let support: ConditionSupport
     private let state: Mutex<State>
     private let sent = Mailbox<Result<Part, BackupError>>()
 
@@ -29,7 +30,8 @@ final class S3Upload: BackupUpload {
         var isOver = false
     }
 
-    init(_ files: S3Files, _ name: String) {
+    init(_ files: S3Files, _ name: String, _ support: ConditionSupport) {
+        self.support = support
         self.files = files
         self.name = name
         self.state = Mutex(State())
@@ -139,7 +141,7 @@ final class S3Upload: BackupUpload {
             method: "POST", key: self.key, body: Array(body.utf8), right: "s3:PutObject",
             root: "CompleteMultipartUploadResult")
         request.query = [("uploadId", state.id ?? "")]
-        request.headers = [("content-type", "application/xml")] + ConditionalWriteProbe.headers(.absent)
+        request.headers = [("content-type", "application/xml")] + self.support.headers(.absent)
         request.isLong = true
         let response = try self.client.call(request, accepting: ["PreconditionFailed"]) { tries throws(BackupError) in
             try self.files.find(self.name, parts.map(\.content), tries: tries)

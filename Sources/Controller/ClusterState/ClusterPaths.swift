@@ -148,6 +148,8 @@ extension S3Location {
             credentialsFile: spec.credentialsFile.map { Self.file($0, base) },
             addressing: spec.addressing.map { $0 == .path ? .path : .host },
             caFile: spec.caFile.map { Self.file($0, base) })
+        self.serverSideEncryption = spec.serverSideEncryption?.rawValue
+        self.kmsKeyID = spec.kmsKeyID
         self.credentialsSecret = spec.credentialsSecret.map { SecretName(namespace: cluster.namespace, name: $0.name) }
     }
 

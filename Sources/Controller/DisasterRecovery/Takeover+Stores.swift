@@ -179,6 +179,8 @@ extension Takeover {
             spec.credentialsFile = bucket.credentialsFile
             spec.addressing = bucket.addressing.map { $0 == .path ? .path : .host }
             spec.caFile = bucket.caFile
+            spec.serverSideEncryption = bucket.serverSideEncryption.flatMap(S3ServerSideEncryption.init)
+            spec.kmsKeyID = bucket.kmsKeyID
             store.s3 = spec
         }
         return store

@@ -15,6 +15,9 @@ public struct S3StoreSpec: Sendable, Hashable {
     public var addressing: S3Addressing?
     /// PEM; the authorities that the system trusts when nil.
     public var caFile: String?
+    /// Nil leaves encryption at rest to the bucket's default.
+    public var serverSideEncryption: S3ServerSideEncryption?
+    public var kmsKeyID: String?
 
     public init(bucket: String) {
         self.bucket = bucket
@@ -27,4 +30,12 @@ public enum S3Addressing: String, Sendable, Hashable, CaseIterable {
     case path = "Path"
     /// `https://bucket.host/name`
     case host = "Host"
+}
+
+/// How the store is asked to encrypt objects at rest.
+public enum S3ServerSideEncryption: String, Sendable, Hashable, CaseIterable {
+    /// With keys that the store manages (SSE-S3).
+    case managed = "AES256"
+    /// With a key in KMS (SSE-KMS).
+    case kms = "aws:kms"
 }

@@ -1,3 +1,4 @@
+internal import HTTPClients
 internal import Platform
 internal import YAML
 
@@ -51,9 +52,6 @@ struct Kubeconfig {
         guard let server = cluster.node["server"]?.string, server.hasPrefix("https://") || server.hasPrefix("http://") else {
             throw self.fault("the cluster of context \(name) has no server that begins with https://")
         }
-        if cluster.node["proxy-url"]?.string?.isEmpty == false {
-            throw self.fault("the cluster of context \(name) has a proxy-url, which is not supported")
-        }
         var sources = Credentials.Sources()
         sources.authorities = try self.source(cluster, "certificate-authority")
         if let user = context.node["user"]?.string, !user.isEmpty {
@@ -66,6 +64,9 @@ struct Kubeconfig {
             server: server.hasSuffix("/") ? String(server.dropLast()) : server,
             namespace: context.node["namespace"]?.string ?? "default", credentials: credentials)
         if let name = cluster.node["tls-server-name"]?.string, !name.isEmpty { access.serverName = name }
+        if let url = cluster.node["proxy-url"]?.string, !url.isEmpty {
+            do { access.proxy = try HTTPProxy(url) } catch { throw self.fault("the proxy-url of context \(name): \(error)") }
+        }
         access.isUnverified = cluster.node["insecure-skip-tls-verify"]?.yaml11Bool ?? false
         return access
     }

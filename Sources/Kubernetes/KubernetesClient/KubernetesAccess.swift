@@ -1,3 +1,4 @@
+internal import HTTPClients
 public import Platform
 
 /// Where the API server is, and who we are there.
@@ -18,6 +19,7 @@ public struct KubernetesAccess: Sendable {
     public var isUnverified = false
     public var namespace: String
 
+    var proxy: HTTPProxy?
     let credentials: Credentials
 
     /// By whom the server's certificate must be signed, in PEM, read anew; nil for those whom this machine trusts.

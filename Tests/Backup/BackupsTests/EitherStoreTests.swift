@@ -35,6 +35,17 @@ import Testing
             try files.list("").map(\.name) == ["a.manifest.json", "a.snapshot", "b.manifest.json", "b.snapshot"])
     }
 
+    @Test func anObjectThatCannotBeDeletedStopsNoBackup() async throws {
+        let files = MemoryFiles()
+        let store = FileSnapshotStore.of(files)
+        let first = try await store.receive("a", Feed(revision: 1), at: 1)
+        _ = try await store.receive("b", Feed(revision: 2), at: 2)
+        files.fail { operation, name in operation == .remove && name == "a.snapshot" ? .refusal(.denied) : nil }
+        await #expect(throws: BackupError.self) { try await store.remove(first) }
+        _ = try await store.receive("c", Feed(revision: 3), at: 3)
+        #expect(try await store.list().snapshots.map(\.name) == ["b", "c"])
+    }
+
     @Test(arguments: Kind.allCases) func whatIsNoSnapshotLeavesNothing(kind: Kind) async throws {
         let (store, files) = self.store(kind)
         for bytes in [[], Array(Feed(revision: 1).bytes.dropLast()), Feed(revision: 255).bytes] {

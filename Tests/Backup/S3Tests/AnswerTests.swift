@@ -56,7 +56,8 @@ import Testing
         (403, "InvalidAccessKeyId", .correct(.credentials)),
         (400, "ExpiredToken", .correct(.credentials)), (403, "RequestTimeTooSkewed", .correct(.clock)),
         (403, "InvalidObjectState", .report(.refused)),
-        (403, "AccessDenied", .report(.denied)), (403, "", .report(.denied)), (404, "NoSuchBucket", .report(.unavailable)),
+        (403, "AccessDenied", .correct(.permissions)), (403, "", .correct(.permissions)),
+        (400, "IllegalLocationConstraintException", .correct(.region)), (404, "NoSuchBucket", .report(.unavailable)),
         (404, "", .report(.notFound)), (400, "RequestTimeout", .again(isDoubtful: false)),
         (400, "BadDigest", .again(isDoubtful: false)), (500, "InternalError", .again(isDoubtful: true)),
         (502, "", .again(isDoubtful: true)), (503, "SlowDown", .again(isDoubtful: true)), (503, "", .again(isDoubtful: true)),
@@ -69,6 +70,13 @@ import Testing
     ])
     func reactions(status: Int, code: String, reaction: RetryDecision) {
         #expect(RetryDecision(to: self.answer(status, code)) == reaction)
+    }
+
+    @Test("An opt-in region is read from the message")
+    func optInRegion() {
+        let message = "The ap-east-1 location constraint is incompatible for the region specific endpoint"
+        let body = "<Error><Code>IllegalLocationConstraintException</Code><Message>\(message)</Message></Error>"
+        #expect(S3Response(status: 400, headers: [:], body: Array(body.utf8)).region == "ap-east-1")
     }
 
     @Test("An error can come with a good status, and a good status with something else")

@@ -96,7 +96,7 @@ import Testing
             self.store.change { $0.objects["backups/etcd/a"] = bytes.map { .init(bytes: $0, modified: Timestamp(seconds: 0)) } }
         }
         change(bytes)
-        self.store.change { ($0.tags, $0.obeysConditions) = (tags, obeysConditions) }
+        self.store.change { ($0.tags, $0.conditions) = (tags, obeysConditions ? .standard : .ignored) }
         let file = try #require(try files.stat("a"))
         let count = self.store.state.withLock { $0.count }
         #expect(try files.read(file, at: 10, count: 20) == Array(bytes[10..<30]))
@@ -166,24 +166,66 @@ import Testing
         #expect(self.store.state.withLock { $0.uploads.isEmpty && $0.objects.isEmpty })
     }
 
-    @Test("A store that ignores conditions gets no conditional write, until it obeys them")
-    func ignoredConditions() throws {
+    @Test(
+        "Conditions hold on every kind of store, and a weaker guarantee is reported", arguments: StrictStore.Conditions.allCases
+    )
+    func conditionsOfOtherStores(kind: StrictStore.Conditions) throws {
+        self.store.change { $0.conditions = kind }
         let files = try self.store.files()
-        self.store.change { $0.obeysConditions = false }
-        let errors = [
-            trouble { () throws(BackupError) in try files.put("a", [1], if: .absent) },
-            trouble { () throws(BackupError) in _ = try files.upload("a") },
-        ]
-        for error in errors { #expect(error?.code == .refused && error?.message.contains("ignores If-None-Match") == true) }
-        let other = trouble { () throws(BackupError) in try files.put("a", [1], if: .unchanged("x")) }
-        #expect(other?.message.contains("ignores If-Match") == true)
-        #expect(self.store.contents.isEmpty)
-        try files.put("a", [1], if: .always)
+        let first = try files.put("a", [1], if: .absent)
+        #expect(trouble { () throws(BackupError) in try files.put("a", [9], if: .absent) }?.code == .conflict)
+        try files.put("a", [2], if: .unchanged(first.tag))
+        for name in ["a", "missing"] {
+            #expect(
+                trouble { () throws(BackupError) in try files.put(name, [9], if: .unchanged(first.tag)) }?.code == .conflict)
+        }
+        let (upload, large) = (try files.upload("b"), content(self.store.part + 1))
+        try upload.write(large)
+        _ = try upload.commit()
+        #expect(self.store.contents == ["backups/etcd/a": [2], "backups/etcd/b": large])
+        let isAtomic = kind == .standard || kind == .unquoted
+        #expect(files.limitation?.contains("If-Match and If-None-Match") == (isAtomic ? nil : true))
+    }
 
-        self.store.change { $0.obeysConditions = true }
+    @Test("A store is probed once, and again after an hour only if it lacked something")
+    func probes() throws {
+        self.store.change { $0.conditions = .ignored }
+        let files = try self.store.files()
+        try files.put("a", [1], if: .absent)
+        self.store.change { $0.conditions = .standard }
         try files.put("b", [1], if: .absent)
-        let count = self.store.state.withLock { $0.count }
+        #expect(files.limitation != nil)
+        self.store.clock.advance(by: .seconds(3600))
         try files.put("c", [1], if: .absent)
-        #expect(self.store.state.withLock { $0.count } == count + 1, "It is looked at once")
+        #expect(files.limitation == nil)
+        self.store.clock.advance(by: .seconds(3600))
+        let count = self.store.state.withLock { $0.count }
+        try files.put("d", [1], if: .absent)
+        #expect(self.store.state.withLock { $0.count } == count + 1)
+    }
+
+    @Test("A store that cannot list uploads is still swept")
+    func withoutUploadList() throws {
+        self.store.change { state in
+            state.listsUploads = false
+            state.objects["backups/etcd/.quorate-check-1"] = .init(bytes: [0], modified: Timestamp(seconds: 0))
+        }
+        try self.store.files().sweep()
+        #expect(self.store.contents.isEmpty)
+    }
+
+    @Test("Encryption headers go with the requests that create an object, and with no others")
+    func serverSideEncryption() throws {
+        let header = "x-amz-server-side-encryption"
+        self.store.change { $0.encryption = [header: "aws:kms", "\(header)-aws-kms-key-id": "alias/etcd"] }
+        let files = try self.store.files { place in
+            place.serverSideEncryption = "aws:kms"
+            place.kmsKeyID = "alias/etcd"
+        }
+        let (upload, large) = (try files.upload("b"), content(self.store.part + 1))
+        try upload.write(large)
+        _ = try upload.commit()
+        try files.put("a", [1], if: .absent)
+        #expect(try files.read("b", at: 0, count: large.count) == large)
     }
 }

@@ -57,38 +57,4 @@ import Testing
             #expect(error?.code == .refused, "\(bucket) \(prefix)")
         }
     }
-
-    private static let file = """
-        # ours
-        [default]
-        aws_access_key_id = ONE
-        AWS_SECRET_ACCESS_KEY=a=b
-
-        [profile other]
-        aws_access_key_id = TWO
-        aws_secret_access_key = c
-        aws_session_token = d
-        """
-
-    @Test func credentials() throws {
-        #expect(try Credentials(file: Self.file, profile: "default") == Credentials(key: "ONE", secret: "a=b"))
-        #expect(try Credentials(file: Self.file, profile: "other") == Credentials(key: "TWO", secret: "c", token: "d"))
-        #expect("\(Credentials(key: "ONE", secret: "hidden"))" == "ONE")
-        let saved = "\u{FEFF}[default] # ours\r\naws_access_key_id = \"ONE\" ; old\r\naws_secret_access_key='a#b'\r\n\r\n"
-        #expect(try Credentials(file: saved, profile: "default") == Credentials(key: "ONE", secret: "a#b"))
-        #expect(Credentials(environment: ["AWS_ACCESS_KEY_ID": "ONE"]) == nil)
-        let variables = ["AWS_ACCESS_KEY_ID": "ONE", "AWS_SECRET_ACCESS_KEY": "a", "AWS_SESSION_TOKEN": ""]
-        #expect(Credentials(environment: variables) == Credentials(key: "ONE", secret: "a"))
-    }
-
-    @Test(arguments: [
-        ("", "no profile [default]"), ("[default]", "no aws_access_key_id"), ("[default\n", "line 1"),
-        ("[default]\nhidden", "line 2"), ("[default]\naws_access_key_id = hidden", "no aws_secret_access_key"),
-        ("[other]\naws_access_key_id = hidden", "no profile [default]"),
-    ])
-    func noCredentials(text: String, problem: String) {
-        let error = #expect(throws: CredentialsProblem.self) { _ = try Credentials(file: text, profile: "default") }
-        #expect(error?.description.contains(problem) == true)
-        #expect(error?.description.contains("hidden") == false)
-    }
 }

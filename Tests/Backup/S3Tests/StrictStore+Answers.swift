@@ -16,7 +16,8 @@ extension StrictStore {
         return self.state.withLock { state in
             if state.isFull, ["PUT", "POST"].contains(request.method) { return StrictAnswer(507, "XMinioStorageFull") }
             switch (request.method, key.isEmpty, request["uploads"] != nil, request["uploadId"]) {
-            case ("GET", true, true, nil): return self.uploads(request, state)
+            case ("GET", true, true, nil):
+                return state.listsUploads ? self.uploads(request, state) : StrictAnswer(501, "NotImplemented")
             case ("GET", true, false, nil) where request["list-type"] == "2": return self.list(request, state)
             case ("POST", false, true, nil):
                 let id = "upload/\(state.count)+&"
@@ -77,6 +78,13 @@ extension StrictStore {
         guard signer.authorization(covered, time: stamp) == request.headers["authorization"] else {
             return StrictAnswer(403, "SignatureDoesNotMatch")
         }
+        if request.method != "GET", state.readOnlyKeys.contains(scope[0]) { return StrictAnswer(403, "AccessDenied") }
+        let creates =
+            request.method == "PUT" && request["uploadId"] == nil || request.method == "POST" && request["uploads"] != nil
+        let encryption = request.headers.filter { $0.key.hasPrefix("x-amz-server-side-encryption") }
+        guard encryption == (creates ? state.encryption : [:]) else {
+            return creates ? StrictAnswer(403, "AccessDenied") : StrictAnswer(400, "InvalidArgument")
+        }
         let hashes = BodyHashes(body)
         guard hashes.sha256 == hash else { return StrictAnswer(400, "XAmzContentSHA256Mismatch") }
         guard body.isEmpty || request.headers["content-md5"] == Base64.encode(hashes.md5) else {
@@ -100,11 +108,16 @@ extension StrictStore {
 
     /// An error where the condition of a request does not hold.
     private func condition(_ request: StrictRequest, _ key: String, _ state: State) -> StrictAnswer? {
-        guard state.obeysConditions else { return nil }
+        let isWrite = request.method != "GET"
+        if state.conditions == .ignored { return nil }
+        if state.conditions == .refused, isWrite, request.headers["if-none-match"] ?? request.headers["if-match"] != nil {
+            return StrictAnswer(501, "NotImplemented")
+        }
         if request.headers["if-none-match"] == "*", state.objects[key] != nil { return StrictAnswer(412, "PreconditionFailed") }
         guard let tag = request.headers["if-match"] else { return nil }
         guard let object = state.objects[key] else { return StrictAnswer(404, "NoSuchKey") }
-        return Self.tag(object.bytes) == tag ? nil : StrictAnswer(412, "PreconditionFailed")
+        let expected = state.conditions == .unquoted && isWrite ? unquoted(Self.tag(object.bytes)) : Self.tag(object.bytes)
+        return expected == tag ? nil : StrictAnswer(412, "PreconditionFailed")
     }
 
     private func put(_ request: StrictRequest, _ key: String, _ body: [UInt8], _ state: inout State) -> StrictAnswer {

@@ -21,6 +21,17 @@ final class StrictStore: S3Transport {
         case hang
     }
 
+    /// What the store does with the conditions of a write.
+    enum Conditions: Sendable, CaseIterable {
+        case standard
+        /// Ceph: an ETag in quotes never matches.
+        case unquoted
+        /// `rclone serve s3`
+        case ignored
+        /// Backblaze B2 responds with 501.
+        case refused
+    }
+
     /// How reads tell the marks of files.
     enum Tags: Sendable, CaseIterable {
         case strong
@@ -51,7 +62,12 @@ final class StrictStore: S3Transport {
         var skew: Duration = .zero
         var region = "us-east-1"
         var isFull = false
-        var obeysConditions = true
+        var conditions = Conditions.standard
+        var listsUploads = true
+        /// Keys that may not write.
+        var readOnlyKeys: Set<String> = []
+        /// The encryption headers that the bucket's policy requires.
+        var encryption: [String: String] = [:]
         var tags = Tags.strong
         /// Whether lists of uploads are in the order of their ids, as SeaweedFS has them, and not of their names.
         var listsUploadsByID = false

@@ -102,6 +102,17 @@ struct OfflineCommandTests {
         #expect(error?.message.contains("this path does not exist; expected a snapshot file") == true)
     }
 
+    @Test(
+        "A packed snapshot is named as such",
+        arguments: [([0x1F, 0x8B], "gzip"), ([0x50, 0x4B, 3, 4], "unzip")] as [([UInt8], String)])
+    func packed(magic: [UInt8], tool: String) throws {
+        let disk = SimulatedDisk(seed: 1)
+        try disk.open("s", .create).write(magic + [1, 2, 3], at: 0)
+        let verify = try #require(try Quorate.parseAsRoot(["verify", "s"]) as? VerifyCommand)
+        let error = #expect(throws: CommandError.self) { try verify.run(self.output { _ in }, disk: disk) }
+        #expect(error?.message.contains("unpack it first: \(tool)") == true)
+    }
+
     @Test("What is damaged ends with 1 and a verdict")
     func damaged() throws {
         let disk = SimulatedDisk(seed: 1)

@@ -1,4 +1,5 @@
 import Glibc
+import HTTPClients
 import Platform
 import S3
 import Synchronization
@@ -34,6 +35,30 @@ import Testing
         #expect(lines.first == "put \(target) http/1.1".lowercased())
         #expect(lines.filter { $0.hasPrefix("host:") } == ["host: 127.0.0.1:\(server.port)"])
         #expect(lines.contains("content-length: 3") && !lines.contains { $0.hasPrefix("transfer-encoding") })
+    }
+
+    @Test("HTTPS goes through HTTPS_PROXY, and its password is in no message")
+    func proxy() throws {
+        let proxy = try BareServer(Array("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n".utf8))
+        let transport = HTTPS3Transport(environment: ["https_proxy": "http://me:p%40ss@127.0.0.1:\(proxy.port)"])
+        let error = #expect(throws: S3TransportError.self) {
+            try transport.send(
+                S3HTTPRequest(method: "GET", url: "https://store.test/b", headers: [], maxBytes: 100, limit: .seconds(3)))
+        }
+        #expect(proxy.received.hasPrefix("CONNECT store.test:443 ") && proxy.received.contains("Basic bWU6cEBzcw=="))
+        #expect(error?.reason.hasSuffix("(through the proxy 127.0.0.1:\(proxy.port))") == true)
+    }
+
+    @Test(arguments: [
+        ("https://s3.corp.test/b", "", true), ("http://s3.corp.test/b", "", false), ("https://127.0.0.2:9000/b", "", false),
+        ("https://[::1]:9000", "", false), ("https://s3.corp.test/b", "a.test, corp.test", false),
+        ("https://corp.test", ".corp.test", true), ("https://megacorp.test", "corp.test", true),
+        ("https://s3.corp.test", "*.corp.test", false), ("https://s3.test:9000", "s3.test:443", true),
+        ("https://10.1.2.3", "10.0.0.0/8", false), ("https://11.1.2.3", "10.0.0.0/8", true), ("https://s3.test", "*", false),
+    ])
+    func noProxy(url: String, exceptions: String, isProxied: Bool) throws {
+        let chosen = try HTTPProxy.chosen(for: url, environment: ["HTTPS_PROXY": "proxy.test:3128", "NO_PROXY": exceptions])
+        #expect(chosen?.description == (isProxied ? "proxy.test:3128" : nil))
     }
 
     @Test("A large body arrives whole, in order, and with its length", arguments: [1 << 20, (5 << 20) + 3])

@@ -8,6 +8,8 @@ public import Platform
 public protocol BackupFiles: Sendable {
     /// What the URI of a file begins with, without a `/` at its end: `file:///srv/backups`, `s3://bucket/prefix`.
     var uri: String { get }
+    /// A guarantee that this store was found not to give, as text for people; nil if none is known.
+    var limitation: String? { get }
     /// The files whose names begin with `prefix`, sorted by bytes.
     func list(_ prefix: String) throws(BackupError) -> [BackupFile]
     /// Nil where there is none.
@@ -45,6 +47,8 @@ public protocol BackupFiles: Sendable {
 }
 
 extension BackupFiles {
+    public var limitation: String? { nil }
+
     public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
         var entries: [BackupFile] = []
         for file in try self.list(folder) {
@@ -190,6 +194,10 @@ public struct S3Location: Sendable, Hashable {
     public var addressing: Addressing?
     /// PEM. Nil for the authorities that the system trusts.
     public var caFile: String?
+    /// The value of `x-amz-server-side-encryption`; nil leaves it to the bucket.
+    public var serverSideEncryption: String?
+    /// The KMS key for `aws:kms`; nil for the account's default key.
+    public var kmsKeyID: String?
 
     public init(
         endpoint: String = "", bucket: String, prefix: String = "", region: String = "", credentialsFile: String? = nil,

@@ -27,6 +27,7 @@ package struct FencedFiles: BackupFiles {
     }
 
     package var uri: String { self.files.uri }
+    package var limitation: String? { self.files.limitation }
 
     package func list(_ prefix: String) throws(BackupError) -> [BackupFile] { try self.files.list(prefix) }
     package func entries(_ folder: String) throws(BackupError) -> [BackupFile] { try self.files.entries(folder) }

@@ -2,57 +2,87 @@ internal import Backups
 internal import Platform
 internal import Synchronization
 
-/// Checks that an S3 service honours conditional writes. Some ignore the condition, and two controllers could then overwrite
-/// each other's backups unnoticed.
+/// How a store supports one kind of conditional write.
+enum ConditionSupport: Sendable {
+    case standard
+    /// `If-Match` works only with an ETag that is not in quotes, as on Ceph's gateway.
+    case unquoted
+    /// The header is ignored, as by `rclone serve s3`, or refused, as by Backblaze B2.
+    case missing
+
+    func headers(_ condition: PutCondition) -> [(name: String, value: String)] {
+        switch (self, condition) {
+        case (.missing, _), (_, .always): []
+        case (_, .absent): [("if-none-match", "*")]
+        case (.unquoted, .unchanged(let tag)): [("if-match", tag)]
+        case (.standard, .unchanged(let tag)): [("if-match", "\"\(tag)\"")]
+        }
+    }
+}
+
+/// Finds out with a scratch object which conditional writes a store supports. A header counts only if a write whose condition
+/// holds succeeds, and a write whose condition does not hold is refused.
 final class ConditionalWriteProbe: Sendable {
-    /// The names of the files that it is tried with begin so.
+    /// The prefix of the scratch objects' names.
     static let prefix = ".quorate-check-"
+    /// How long missing support is assumed before the store is probed again. It may have been upgraded.
+    private static let recheck = Duration.seconds(3600)
+    private static let failed: Set = ["PreconditionFailed", "NoSuchKey"]
 
     private let client: S3Client
-    /// What is known to be obeyed. What is not is tried again each time: the store may have been renewed.
-    private let obeyed = Mutex<Set<String>>([])
+    /// By the name of the header.
+    private let known = Mutex<[String: (support: ConditionSupport, at: Timestamp)]>([:])
 
     init(_ client: S3Client) { self.client = client }
 
-    static func headers(_ condition: PutCondition) -> [(name: String, value: String)] {
-        switch condition {
-        case .always: []
-        case .absent: [("if-none-match", "*")]
-        case .unchanged(let tag): [("if-match", "\"\(tag)\"")]
-        }
-    }
+    /// The headers that were probed and found missing.
+    var missing: [String] { self.known.withLock { $0.filter { $0.value.support == .missing }.keys.sorted() } }
 
-    /// - Throws: ``BackupError/Code/refused`` where the store ignores conditions such as this one.
-    func require(_ condition: PutCondition) throws(BackupError) {
-        guard let header = Self.headers(condition).first?.name else { return }
-        if self.obeyed.withLock({ $0.contains(header) }) { return }
+    func support(of condition: PutCondition) throws(BackupError) -> ConditionSupport {
+        guard condition != .always else { return .standard }
+        let (header, now) = (condition == .absent ? "If-None-Match" : "If-Match", self.client.now)
+        if let known = self.known.withLock({ $0[header] }), known.support != .missing || now - known.at < Self.recheck {
+            return known.support
+        }
         var random = SystemRandomNumberGenerator()
         let key = self.client.place.key(Self.prefix + String(random.next() as UInt64, radix: 16))
-        let isObeyed: Bool
-        do {
-            // If an answer got lost, the second try of the first meets the condition: no harm, the name is fresh.
-            _ = try self.write(key, "first", .absent)
-            isObeyed = try self.write(key, "second", condition == .absent ? .absent : .unchanged("0")) != ""
-        } catch {
-            self.remove(key)
-            throw error
-        }
-        self.remove(key)
-        guard isObeyed else {
-            let name = header == "if-none-match" ? "If-None-Match" : "If-Match"
-            throw BackupError(
-                .refused,
-                "\(self.client.place.uri): this store ignores \(name) and overwrites files, so two controllers could spoil "
-                    + "each other's backups; upgrade it, or use another store")
-        }
-        self.obeyed.withLock { _ = $0.insert(header) }
+        defer { self.remove(key) }
+        let support = try condition == .absent ? self.probeAbsent(key) : self.probeUnchanged(key)
+        self.known.withLock { $0[header] = (support, now) }
+        return support
     }
 
-    /// - Returns: The code of the answer.
-    private func write(_ key: String, _ text: String, _ condition: PutCondition) throws(BackupError) -> String {
-        var request = S3Request(method: "PUT", key: key, body: Array(text.utf8), right: "s3:PutObject")
-        request.headers = Self.headers(condition)
-        return try self.client.call(request, accepting: ["PreconditionFailed", "NoSuchKey"]).code
+    private func probeAbsent(_ key: String) throws(BackupError) -> ConditionSupport {
+        let first = try self.write(key, .standard, .absent)
+        // After a lost response, the retry is refused because the first attempt succeeded.
+        if !first.isEmpty {
+            guard Self.failed.contains(first), try self.tag(of: key) != nil else { return .missing }
+        }
+        return Self.failed.contains(try self.write(key, .standard, .absent)) ? .standard : .missing
+    }
+
+    private func probeUnchanged(_ key: String) throws(BackupError) -> ConditionSupport {
+        _ = try self.write(key, .standard, .always)
+        for support in [ConditionSupport.standard, .unquoted] {
+            guard let tag = try self.tag(of: key) else { break }
+            // A changed ETag means that the write succeeded, and its response was lost.
+            if try !self.write(key, support, .unchanged(tag)).isEmpty, try self.tag(of: key) == tag { continue }
+            let other = String(repeating: "0", count: 32)
+            return Self.failed.contains(try self.write(key, support, .unchanged(other))) ? support : .missing
+        }
+        return .missing
+    }
+
+    /// - Returns: The error code; empty on success.
+    private func write(_ key: String, _ support: ConditionSupport, _ condition: PutCondition) throws(BackupError) -> String {
+        var request = S3Request(method: "PUT", key: key, body: Array("probe".utf8), right: "s3:PutObject")
+        request.headers = support.headers(condition)
+        return try self.client.call(request, accepting: condition == .always ? [] : Self.failed.union(["NotImplemented"])).code
+    }
+
+    private func tag(of key: String) throws(BackupError) -> String? {
+        let response = try self.client.call(S3Request(method: "GET", key: key, right: "s3:GetObject"), accepting: ["NoSuchKey"])
+        return response.code.isEmpty ? response.tag : nil
     }
 
     /// What stays is swept a day later.

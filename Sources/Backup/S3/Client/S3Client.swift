@@ -40,7 +40,8 @@ final class S3Client: Sendable {
         self.clock = clock
         self.limits = limits
         self.pause = pause
-        self.identity = S3Identity(place, environment: environment, disk: disk, readSecret: readSecret)
+        self.identity = S3Identity(
+            place, files: LocalFiles(environment: environment, disk: disk), transport: connection, readSecret: readSecret)
         self.environment = environment
         self.connection = connection
         var random = SystemRandomNumberGenerator()
@@ -95,6 +96,11 @@ final class S3Client: Sendable {
         case .credentials:
             self.identity.forget()
             return true
+        case .permissions:
+            let refused = try self.credentials()
+            self.identity.forgetUnlessNew(at: self.now)
+            // If none can be read now, the store's refusal is still the error to report.
+            return (try? self.credentials()).map { $0 != refused } ?? false
         case .clock:
             guard let date = response.date else { return false }
             let offset = date - self.clock.now()
@@ -111,9 +117,13 @@ final class S3Client: Sendable {
         }
     }
 
+    private func credentials() throws(BackupError) -> Credentials {
+        try self.identity.credentials(region: self.state.withLock { $0.region }, now: self.now)
+    }
+
     /// Signs and sends it once.
     private func send(_ request: S3Request, _ hashes: BodyHashes) throws(BackupError) -> Result<S3Response, S3TransportError> {
-        let credentials = try self.identity.credentials()
+        let credentials = try self.credentials()
         let authorities = try self.identity.authorities()
         let (address, region, offset, pace) = self.state.withLock { ($0.address, $0.region, $0.offset, $0.pace) }
         let (path, query) = (address.path(request.key), PercentEncoding.query(request.query))
@@ -121,6 +131,10 @@ final class S3Client: Sendable {
         var headers = request.headers
         headers += [("host", address.host), ("x-amz-date", time), ("x-amz-content-sha256", hashes.sha256)]
         if request.body != nil { headers.append(("content-md5", Base64.encode(hashes.md5))) }
+        if request.createsObject, let algorithm = self.place.serverSideEncryption {
+            headers.append(("x-amz-server-side-encryption", algorithm))
+            if let key = self.place.kmsKeyID { headers.append(("x-amz-server-side-encryption-aws-kms-key-id", key)) }
+        }
         if let token = credentials.token { headers.append(("x-amz-security-token", token)) }
         let signed = Signer.Request(method: request.method, path: path, query: query, headers: headers, bodyHash: hashes.sha256)
         let signature = Signer(credentials: credentials, region: region).authorization(signed, time: time)
@@ -185,7 +199,8 @@ extension S3Client {
         case "RequestTimeTooSkewed": return "this host's clock is wrong; correct it"
         case "NoSuchUpload": return "the store discarded the upload; try again"
         case "NoSuchBucket": return "there is no bucket \(bucket) at \(host); create it, or correct its name"
-        case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed":
+        case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed",
+            "IllegalLocationConstraintException":
             let region = response.region.map { "; it is in \($0)" } ?? ""
             return "the bucket cannot be reached at \(host)\(region); correct endpoint and region"
         case "SlowDown", "ServiceUnavailable", "TooManyRequests":

@@ -25,6 +25,11 @@ struct S3Request: Sendable {
     /// Bytes that travel for it, in either direction.
     var carries: Int { (self.body?.count ?? 0) + self.brings }
 
+    /// Whether it writes an object or starts an upload. Only such requests may have encryption headers.
+    var createsObject: Bool {
+        self.method == "PUT" && self.query.isEmpty || self.method == "POST" && self.query.first?.name == "uploads"
+    }
+
     /// As messages name it.
     var action: String {
         switch (self.method, self.query.first?.name) {

@@ -12,6 +12,8 @@ enum RetryDecision: Sendable, Hashable {
     enum Correction: Sendable, Hashable {
         /// They may have been replaced, as those of a session are.
         case credentials
+        /// The key may have been replaced by one with more permissions.
+        case permissions
         case clock
         case region
     }
@@ -22,7 +24,8 @@ enum RetryDecision: Sendable, Hashable {
             self = .correct(.credentials)
         case "RequestTimeTooSkewed":
             self = .correct(.clock)
-        case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed":
+        case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed",
+            "IllegalLocationConstraintException":
             self = .correct(.region)
         case "RequestTimeout", "BadDigest", "IncompleteBody", "XAmzContentSHA256Mismatch", "ConditionalRequestConflict",
             "OperationAborted":
@@ -43,7 +46,7 @@ enum RetryDecision: Sendable, Hashable {
             case 507: self = .report(.full)
             case 408, 425, 429: self = .again(isDoubtful: false)
             case 500...: self = .again(isDoubtful: true)
-            case 401, 403: self = .report(.denied)
+            case 401, 403: self = .correct(.permissions)
             default: self = .report(.refused)
             }
         }

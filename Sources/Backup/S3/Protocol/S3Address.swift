@@ -79,7 +79,7 @@ struct S3Address: Sendable, Hashable {
     }
 
     /// - Returns: `name` is the host without its port, `path` what follows it, without a `/` at its end.
-    private static func parse(_ text: String) -> (scheme: String, host: String, name: String, path: String)? {
+    static func parse(_ text: String) -> (scheme: String, host: String, name: String, path: String)? {
         guard let scheme = ["https", "http"].first(where: { text.lowercased().hasPrefix("\($0)://") }) else { return nil }
         let rest = text.dropFirst(scheme.count + 3)
         let authority = rest.prefix { $0 != "/" }.lowercased()
@@ -108,7 +108,7 @@ struct S3Address: Sendable, Hashable {
         return (scheme, "\(name)\(port)", String(name), PercentEncoding.path(String(path)))
     }
 
-    private static func isLoopback(_ name: String) -> Bool {
+    static func isLoopback(_ name: String) -> Bool {
         let parts = name.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
         return name == "localhost" || name == "[::1]" || parts.count == 4 && parts[0] == 127 && !parts.contains(nil)
     }

@@ -38,7 +38,10 @@ struct S3Response: Sendable {
 
     /// The region that the store says the bucket is in.
     var region: String? {
-        let region = self.headers["x-amz-bucket-region"] ?? self.document?["Region"] ?? ""
+        // An opt-in region may be named only in the message: "The ap-east-1 location constraint is incompatible …".
+        let words = self.code == "IllegalLocationConstraintException" ? self.message.split(separator: " ") : []
+        let named = words.first { $0.contains("-") && $0.last?.isNumber == true }.map(String.init)
+        let region = self.headers["x-amz-bucket-region"] ?? self.document?["Region"] ?? named ?? ""
         return isRegion(region) ? region : nil
     }
 
@@ -72,7 +75,7 @@ struct S3Response: Sendable {
     }
 
     /// Words from outside, for a message of one line.
-    private static func line(_ text: String, _ limit: Int) -> String {
+    static func line(_ text: String, _ limit: Int) -> String {
         String(text.unicodeScalars.map { $0.value < 32 || $0.value == 127 ? " " : Character($0) }.prefix(limit))
     }
 }

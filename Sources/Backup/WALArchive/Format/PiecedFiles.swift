@@ -49,6 +49,7 @@ public final class PiecedFiles: BackupFiles {
     // MARK: Reading
 
     public var uri: String { self.files.uri }
+    public var limitation: String? { self.files.limitation }
 
     public func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
         let wide = Self.wide(prefix)

@@ -1,4 +1,5 @@
 internal import Backups
+internal import HelperPrograms
 internal import Platform
 internal import S3
 internal import Synchronization
@@ -73,7 +74,8 @@ final class BackupStoreCache: BackupStores {
         case .directory(let path): DirectoryFiles(path: path, disk: RealDisk())
         case .s3(let bucket):
             try S3Files(
-                bucket, environment: BackupStoreCache.environment, over: HTTPS3Transport(),
+                bucket, environment: BackupStoreCache.environment,
+                over: HTTPS3Transport(environment: BackupStoreCache.environment),
                 readSecret: BackupStoreCache.readSecret.withLock(\.self))
         }
     }
@@ -86,14 +88,7 @@ final class BackupStoreCache: BackupStores {
         ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].compactMap { self.environment[$0] }.first { !$0.isEmpty } ?? ""
     }
 
-    /// What clients of buckets look for in the environment.
-    private static var environment: [String: String] {
-        let names = [
-            "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE",
-            "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "HOME",
-        ]
-        return names.reduce(into: [:]) { $0[$1] = ProcessEnvironment.variable($1) }
-    }
+    private static var environment: [String: String] { HelperProgram.processEnvironment() }
 }
 
 /// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.

@@ -8,17 +8,35 @@ internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
 internal import S3
+internal import Synchronization
 
 /// The production ``S3Transport``.
 struct HTTPS3Transport: S3Transport {
-    /// One for the program, never shut down: what belongs to one store travels with each request.
-    private static let http = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
-        $0.httpVersion = .http1Only
-        // Stores close connections that are idle, and a request on such a one is lost.
-        $0.connectionPool.idleTimeout = .seconds(5)
+    /// Chooses the proxy.
+    var environment: [String: String] = [:]
+
+    /// One client for each proxy, never shut down. What belongs to one store travels with each request.
+    private static let clients = Mutex<[HTTPProxy?: HTTPClient]>([:])
+
+    private static func client(through proxy: HTTPProxy?) -> HTTPClient {
+        self.clients.withLock { clients in
+            if let client = clients[proxy] { return client }
+            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
+                $0.httpVersion = .http1Only
+                // Stores close idle connections, and a request on such a connection is lost.
+                $0.connectionPool.idleTimeout = .seconds(5)
+                $0.proxy = proxy?.configuration
+            }
+            clients[proxy] = client
+            return client
+        }
     }
 
     func send(_ call: S3HTTPRequest) throws(S3TransportError) -> S3HTTPResponse {
+        let proxy: HTTPProxy?
+        do { proxy = try HTTPProxy.chosen(for: call.url, environment: self.environment) } catch {
+            throw S3TransportError(error.description)
+        }
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
@@ -31,13 +49,14 @@ struct HTTPS3Transport: S3Transport {
                 tlsConfiguration: tls)
             let reader = ResponseAccumulator(request: request, maxBodySize: call.maxBytes)
             let deadline = NIODeadline.now() + TimeAmount(call.limit)
-            let response = try Self.http.execute(request: request, delegate: reader, deadline: deadline).wait()
+            let response = try Self.client(through: proxy).execute(request: request, delegate: reader, deadline: deadline)
+                .wait()
             let headers = response.headers.map { ($0.name.lowercased(), $0.value) }
             return S3HTTPResponse(
                 status: Int(response.status.code), headers: Dictionary(headers) { first, _ in first },
                 body: response.body.map { Array($0.readableBytesView) } ?? [])
         } catch {
-            throw S3TransportError(Self.reason(error, call.limit))
+            throw S3TransportError(Self.reason(error, call.limit) + (proxy.map { " (through the proxy \($0))" } ?? ""))
         }
     }
 
@@ -65,7 +84,7 @@ struct HTTPS3Transport: S3Transport {
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
-            return "its certificate is not signed by a trusted CA; set caFile"
+            return "its certificate is not signed by a trusted CA; set caFile or AWS_CA_BUNDLE"
         }
     }
 }

@@ -1,7 +1,15 @@
 internal import Backups
+internal import ClusterState
 internal import Resources
 
 extension Conditions {
+    /// Present once the backup store has been found to lack conditional writes.
+    func backupStoreLimited() -> Condition? {
+        self.builder.input.observed.snapshots?.limitation.map {
+            self.make("BackupStoreLimited", .true, "NoConditionalWrites", $0)
+        }
+    }
+
     /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
     func backupVerified() -> Condition? {
         guard let known = self.status.backup.verification else { return nil }

@@ -28,7 +28,7 @@ struct Conditions {
         ]
             + [
                 self.backupVerified(), self.updateAdvised(), self.synced(), self.removedData(), self.membersShareNode(),
-                self.storageAdvised(), self.adopting(),
+                self.storageAdvised(), self.backupStoreLimited(), self.adopting(),
             ].compactMap(\.self)
             + self.restarts() + self.troubles()
     }

@@ -27,6 +27,16 @@ extension S3StoreSpec: Fielded {
         list.field(
             "caFile", &self.caFile, .path(expandsHome: true),
             "The CA certificates to trust, in PEM. The default is the system's CAs.")
+        list.field(
+            "serverSideEncryption", &self.serverSideEncryption, .choice,
+            "Has the store encrypt objects at rest, with AES256 or aws:kms.")
+        list.field(
+            "kmsKeyId", &self.kmsKeyID,
+            .text { !$0.isEmpty && $0.utf8.allSatisfy { (0x21..<0x7F).contains($0) } ? nil : "must be a KMS key's ID or ARN" },
+            "The ID or ARN of the key for aws:kms.")
+        list.rule(
+            "kmsKeyId", "serverSideEncryption",
+            message: self.kmsKeyID != nil && self.serverSideEncryption != .kms ? "requires serverSideEncryption: aws:kms" : nil)
         list.rule("endpoint", "bucket", message: self.bucketInEndpoint)
         list.warning(
             "caFile",

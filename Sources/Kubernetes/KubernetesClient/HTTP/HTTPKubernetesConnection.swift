@@ -113,7 +113,8 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
 
     /// Why no answer came.
     package func silence(_ error: any Error) -> KubernetesError {
-        KubernetesError(.unavailable, "the API server at \(self.access.server): \(Self.reason(error))")
+        let route = self.access.proxy.map { " (through the proxy \($0))" } ?? ""
+        return KubernetesError(.unavailable, "the API server at \(self.access.server)\(route): \(Self.reason(error))")
     }
 
     private static func reason(_ error: any Error) -> String {
@@ -136,10 +137,10 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
     }
 }
 
-/// The HTTP clients of the program, never shut down: one, and one for each server that is called by another name than its
-/// certificate has, which is a property of a client.
+/// The HTTP clients of this process, which are never shut down. A proxy and a `tls-server-name` are properties of a client, so
+/// there is one for each combination.
 private enum KubernetesHTTPClients {
-    private static let clients = Mutex<[[String]: HTTPClient]>([:])
+    private static let clients = Mutex<[HTTPProxy?: [[String]: HTTPClient]]>([:])
 
     /// - Returns: What URLs begin with, too.
     static func client(of access: KubernetesAccess) -> (base: String, HTTPClient) {
@@ -150,16 +151,17 @@ private enum KubernetesHTTPClients {
             base.replaceSubrange(host, with: name)
         }
         let client = Self.clients.withLock { clients in
-            if let client = clients[key] { return client }
+            if let client = clients[access.proxy]?[key] { return client }
             let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
                 // Over HTTP/2 all watches would hang on one connection.
                 $0.httpVersion = .http1Only
                 // Each watch holds one.
                 $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
                 $0.connectionPool.idleTimeout = .seconds(30)
+                $0.proxy = access.proxy?.configuration
                 if key.count == 2 { $0.dnsOverride = [key[0]: key[1]] }
             }
-            clients[key] = client
+            clients[access.proxy, default: [:]][key] = client
             return client
         }
         return (base, client)
