@@ -41,7 +41,8 @@ struct OracleCheck {
     }
 
     private func replay(_ entries: [RaftEntry], _ backend: some Backend) throws {
-        var store = try Store(backend: backend, options: .init(checksAllOfTxn: false))
+        var store = try Store(backend: backend)
+        store.txnRules = try #require(TxnRules(release: self.member.binary.release))
         var samples = self.work.samples[...]
         var refused = 0
         let comment: Comment = "\(type(of: backend)), seed \(self.work.seed)"
@@ -49,7 +50,7 @@ struct OracleCheck {
         var trail: [String] = []
         for entry in entries {
             let before = store.revision
-            let result = try Self.apply(entry, &store)
+            let result = try self.apply(entry, &store)
             if case .failure = result { refused += 1 }
             #expect(store.failure == nil, comment)
             if trail.count == 60 { trail.removeFirst() }
@@ -76,10 +77,17 @@ struct OracleCheck {
         try self.compareRows(backend, compactedAt: store.compactRevision)
     }
 
-    /// As the releases under test do.
-    private static func apply(_ entry: RaftEntry, _ store: inout Store) throws -> Store.ApplyResult {
+    /// Whether the member runs etcd 3.4, or a release of 3.5 before this one.
+    private func isOlder(thanPatch patch: Int) -> Bool {
+        self.member.binary.version == .v34 || self.member.binary.predates35(patch: patch)
+    }
+
+    /// Applies an entry as the member's release does.
+    private func apply(_ entry: RaftEntry, _ store: inout Store) throws -> Store.ApplyResult {
         var content = try EntryContent(entry)
-        if case .request(let request) = content, store.isRefusedByOlderReleases(request) { content = .nothing }
+        if self.isOlder(thanPatch: 10), case .request(let request) = content, store.isRefusedByOlderReleases(request) {
+            content = .nothing
+        }
         return store.apply(entry, content, uptime: .zero)
     }
 
@@ -137,7 +145,7 @@ struct OracleCheck {
             case .key:
                 // Before 3.5.16 a tombstone at the compacted revision itself is not kept.
                 let start = (0..<8).map { UInt8(truncatingIfNeeded: compacted >> (56 - 8 * $0)) }
-                if version == .v34 || self.member.binary.predates35(patch: 16) {
+                if self.isOlder(thanPatch: 16) {
                     mine.removeAll { $0[0].starts(with: start) && $0[0].count == 18 }
                 }
                 #expect(theirs.count > 50)
