@@ -87,6 +87,7 @@ import Testing
         }
         #expect(code(error, "Result") == "InternalError")
         #expect(code("<Result/>", "Result") == "")
+        #expect(code("<InitiateMultipartUpload/>", "InitiateMultipartUploadResult") == "")
         #expect(code("<html/>", "Result") == S3Response.broken)
         #expect(code("", "Result") == S3Response.broken)
         #expect(S3Response(status: 404, headers: [:], body: Array("<html>".utf8)).code == S3Response.broken)

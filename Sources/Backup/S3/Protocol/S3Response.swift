@@ -23,7 +23,9 @@ struct S3Response: Sendable {
             self.code = document["Code"].map { Self.line($0, 60) } ?? ""
             if self.code.isEmpty { self.code = Self.code(of: status) }
         } else if isGood {
-            self.code = root == nil || self.document?.name == root ? "" : Self.broken
+            // `rclone serve s3` answers with InitiateMultipartUpload, where AWS has InitiateMultipartUploadResult.
+            let names = self.document.map { [$0.name, $0.name + "Result"] } ?? []
+            self.code = (root.map { names.contains($0) } ?? true) ? "" : Self.broken
         } else {
             // A page in words, as web servers have for what is not there, says nothing of files.
             self.code = status == 404 && !body.isEmpty ? Self.broken : Self.code(of: status)
