@@ -115,7 +115,7 @@ struct OneTimeRequestTests {
             let ending = Self.endings(&play, turns: 100)["r"]
             #expect(ending?.phase == (isDone ? RestorePhase.succeeded : .failed), "\(age) s old")
             #expect(play.actionNames.contains("Restore") == isDone)
-            if !isDone { #expect(ending?.reason == "Expired" && ending?.message.contains("before it started") == true) }
+            if !isDone { #expect(ending?.reason == "Expired" && ending?.message.contains("Nothing was done") == true) }
         }
     }
 

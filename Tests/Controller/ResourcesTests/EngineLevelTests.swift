@@ -49,8 +49,8 @@ struct EngineLevelTests {
             (["3.6.14", "3.5.30"], "3.7", "orders-2 runs 3.5.30: set 3.6 first"),
             (["3.5.1"], "3.4", "etcd 3.4 cannot read what 3.5.1 wrote, which orders-1 runs: stay on 3.5"),
             (["3.6.14"], "3.4", "etcd 3.4 cannot read what 3.6.14 wrote, which orders-1 runs: stay on 3.6"),
-            (["3.5.26", "3.5.25"], "3.6", "follow on 3.5.26 or later, and orders-2 runs 3.5.25"),
-            (["3.6.4"], "3.7", "follow on 3.6.11 or later, and orders-1 runs 3.6.4"),
+            (["3.5.26", "3.5.25"], "3.6", "requires 3.5.26 or later, and orders-2 runs 3.5.25"),
+            (["3.6.4"], "3.7", "requires 3.6.11 or later, and orders-1 runs 3.6.4"),
         ])
     func refused(_ versions: [String], _ wanted: String, _ words: String) throws {
         let refusal = try #require(Self.engine(.etcd, wanted).refusal(of: Self.members(versions)))
