@@ -13,6 +13,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Digests", isCore ? "" : "Crypto"),
         Module("Platform", "CPlatform"),
         Module("YAML", "CLibYAML"),
+        Module("Codecs", "CZlib CZstd Platform", isCore ? "" : "Crypto"),
         Module("Domain", "Platform YAML"),
         Module("HelperPrograms"),
         Module("HTTPClients", "Platform AsyncHTTPClient NIOCore"),
@@ -35,22 +36,22 @@ let sources: KeyValuePairs<String, [Module]> = [
     ],
     "Backup": [
         Module("KineTable", "CSQLite Platform"),
-        Module("Backups", "Digests Domain Platform YAML"),
+        Module("Backups", "Codecs Digests Domain Platform YAML"),
         Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
-        Module("WALArchive", "Backups Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
+        Module("WALArchive", "Backups Codecs Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
         Module("Recovery", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
     "Controller": [
-        Module("Resources", "Domain Platform YAML"),
-        Module("ClusterState", "Backups Domain EtcdWire Platform Resources Runtimes YAML"),
+        Module("Resources", "Codecs Domain Platform YAML"),
+        Module("ClusterState", "Backups Codecs Domain EtcdWire Platform Resources Runtimes YAML"),
         Module("Planning", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
         Module("Monitoring", "Planning YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "Backups ClusterState ControllerRuntime Domain EtcdAPI EtcdWire Planning Platform Recovery Resources Runtimes",
-            "WALArchive Logging"),
+            "Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire Planning Platform Recovery Resources",
+            "Runtimes WALArchive Logging"),
         Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
         Module(
             "DisasterRecovery",
@@ -94,7 +95,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Platform Rendering Resources Runtimes YAML"),
         Module(
             "Commands",
-            "APIServer Adoption Agents Backups CZlib Certificates ClusterState ControllerRuntime DisasterRecovery Domain",
+            "APIServer Adoption Agents Backups CZlib Certificates ClusterState Codecs ControllerRuntime DisasterRecovery Domain",
             "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer KubernetesOperator Member MemberCore",
             "Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3 Simulation WALArchive YAML ArgumentParser",
             "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
@@ -110,6 +111,7 @@ let sources: KeyValuePairs<String, [Module]> = [
 let tests: KeyValuePairs<String, [Module]> = [
     "Base": [
         Module("CertificatesTests", "Certificates Platform"),
+        Module("CodecsTests", "Codecs Platform TestSupport"),
         Module("DigestsTests", "Digests"),
         Module("DomainTests", "Domain Platform"),
         Module("EtcdWireTests", "EtcdWire Platform"),
@@ -137,12 +139,12 @@ let tests: KeyValuePairs<String, [Module]> = [
     ],
     "Backup": [
         Module("FakeBackupStore", "Backups Platform"),
-        Module("BackupsTests", "Backups Digests Domain FakeBackupStore Platform WALArchive"),
+        Module("BackupsTests", "Backups Codecs Digests Domain FakeBackupStore Platform WALArchive"),
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
         Module(
             "RecoveryTests",
-            "Backups Bolt Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport WALArchive",
-            "WriteAheadLog YAML"),
+            "Backups Bolt Codecs Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport",
+            "WALArchive WriteAheadLog YAML"),
         Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
     ],
     "Controller": [
@@ -208,6 +210,7 @@ let cTargets: [Target] = [
     .systemLibrary(name: "CLibYAML", path: "Sources/Base/CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CSQLite", path: "Sources/Base/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib", providers: [.apt(["zlib1g-dev"])]),
+    .systemLibrary(name: "CZstd", path: "Sources/Base/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 ]
 
 /// Each dependency at an exact version, and the products that we use.
@@ -231,7 +234,8 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// time to compile a module.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "MemberCore Member Simulation TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
+    "Codecs MemberCore Member Simulation",
+    "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [
     .executable(name: "quorate", targets: ["quorate"]),

@@ -24,7 +24,9 @@ public struct DirectorySnapshotStore: SnapshotStore {
         try await self.store.requireSpace(for: sizeBytes)
     }
 
-    public func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter { try await self.store.begin(name) }
+    public func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {
+        try await self.store.begin(name, streaming: streaming)
+    }
 
     public func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void

@@ -79,11 +79,11 @@ public struct FileSnapshotStore: SnapshotStore {
                 + "or lower spec.backup.retention")
     }
 
-    public func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter {
+    public func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {
         try Self.checkName(name)
         let (directory, threads, inspect) = (self.directory, self.threads, self.inspect)
         return try await threads.store.run { () throws(BackupError) in
-            try FileSnapshotWriter(name, directory, threads, inspect)
+            try FileSnapshotWriter(name, directory, threads, inspect, streaming)
         }
     }
 
@@ -100,6 +100,7 @@ public struct FileSnapshotStore: SnapshotStore {
         guard catalog.whole.contains(manifest.name) else { throw Self.absent(manifest, catalog) }
         try await self.threads.reader.run { () throws(BackupError) in
             let path = directory.path(SnapshotDirectory.snapshot(manifest.name))
+            if let stored = manifest.stored { return try stored.verify(path, directory.disk) }
             let (size, hash) = try SavedSnapshot.verify(path, directory.disk, progress: progress)
             guard size == manifest.sizeBytes, hash == manifest.sha256 else {
                 throw BackupError(

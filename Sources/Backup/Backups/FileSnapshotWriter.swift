@@ -1,3 +1,4 @@
+internal import Codecs
 internal import Platform
 internal import Synchronization
 
@@ -7,11 +8,13 @@ final class FileSnapshotWriter: SnapshotWriter {
     private let directory: SnapshotDirectory
     private let threads: BackupThreads
     private let inspect: SnapshotInspection
+    private let scanner: (any SnapshotScanner)?
     private let state: Mutex<State>
 
-    private struct State: Sendable {
+    private struct State {
         /// Until it has its name or is dropped.
         var upload: (any BackupUpload)?
+        var encoder: SnapshotEncoder?
         var hash = TrailingHash()
         /// It accepts no more bytes.
         var isComplete = false
@@ -26,16 +29,20 @@ final class FileSnapshotWriter: SnapshotWriter {
         var sizeBytes: Int64
         var sha256: String
         var contents: SnapshotContents
+        var stored: StoredForm?
     }
 
     /// Removes leftovers and begins the upload. Blocks, like every call here that is not `async`.
     init(
-        _ name: String, _ directory: SnapshotDirectory, _ threads: BackupThreads, _ inspect: @escaping SnapshotInspection
+        _ name: String, _ directory: SnapshotDirectory, _ threads: BackupThreads, _ inspect: @escaping SnapshotInspection,
+        _ streaming: SnapshotStreaming?
     ) throws(BackupError) {
         self.name = name
         self.directory = directory
         self.threads = threads
         self.inspect = inspect
+        self.scanner = streaming?.scanner
+        let encoder = try SnapshotEncoder(streaming?.encoding ?? .plain)
         let catalog = try directory.catalog()
         guard !catalog.manifests.contains(name) else {
             throw BackupError(.refused, "\(name): a snapshot of this name already exists")
@@ -49,14 +56,15 @@ final class FileSnapshotWriter: SnapshotWriter {
         }
         // An interrupted removal may have left the mark of an earlier snapshot of this name.
         if catalog.owned.contains(name) { try directory.files.remove([SnapshotDirectory.owner(name)]) }
-        self.state = Mutex(State(upload: try directory.files.upload(SnapshotDirectory.snapshot(name))))
+        self.state = Mutex(State(upload: try directory.files.upload(SnapshotDirectory.snapshot(name)), encoder: encoder))
     }
 
     func write(_ bytes: [UInt8]) async throws(BackupError) {
         try await self.threads.writer.run { () throws(BackupError) in
             try self.endingOnFailure { state throws(BackupError) in
                 guard let upload = state.upload, !state.isComplete else { throw self.ended }
-                try upload.write(bytes)
+                try upload.write(try state.encoder?.encode(bytes, isLast: false) ?? bytes)
+                try self.scanner?.scan(bytes)
                 state.hash.update(bytes)
             }
         }
@@ -130,6 +138,9 @@ final class FileSnapshotWriter: SnapshotWriter {
         } catch {
             throw BackupError(.incomplete, "\(self.name): the stream was truncated or damaged in transit: \(error.message)")
         }
+        let scanned = try self.scanner?.finish()
+        if let rest = try state.encoder?.encode([], isLast: true) { try upload.write(rest) }
+        let stored = state.encoder?.stored
         // It says who writes, so that two who write the same name do not take each other's for their own.
         let writer = "\(self.name) of \(labels.cluster), \(labels.uid), taken at \(labels.takenAt.exact): is being written\n"
         try files.put(mark, Array(writer.utf8), if: .absent)
@@ -139,11 +150,12 @@ final class FileSnapshotWriter: SnapshotWriter {
         } catch {
             // It may have its name all the same, now or later: then the mark speaks for it.
             if error.code == .unavailable { state.written = [] }
-            guard error.code == .unavailable, try files.stat(file)?.size == hash.count else { throw error }
+            guard error.code == .unavailable, try files.stat(file)?.size == stored?.sizeBytes ?? hash.count else { throw error }
         }
         state.upload = nil
         state.written = [file, mark]
-        return Found(sizeBytes: hash.count, sha256: sha256, contents: try self.inspect(path, self.directory.disk))
+        let contents = if let scanned { scanned } else { try self.inspect(path, self.directory.disk) }
+        return Found(sizeBytes: hash.count, sha256: sha256, contents: contents, stored: stored)
     }
 
     /// Lists a snapshot that has its name.
@@ -159,10 +171,11 @@ final class FileSnapshotWriter: SnapshotWriter {
                 throw BackupError(.refused, "\(self.name): was finished by another writer")
             }
             let head = catalog.head
-            let manifest = SnapshotManifest(
+            var manifest = SnapshotManifest(
                 name: self.name, uri: self.directory.uri(self.name), labels: labels, sizeBytes: found.sizeBytes,
                 sha256: found.sha256, contents: found.contents, previous: head?.sha256 ?? "",
                 previousName: head?.manifest.name ?? "", number: (head?.manifest.number ?? 0) &+ 1)
+            manifest.stored = found.stored
             let bytes = manifest.encoded()
             let path = self.directory.path(SnapshotDirectory.manifest(self.name))
             guard try SnapshotManifest(decoding: bytes, of: path, uri: manifest.uri) == manifest else {

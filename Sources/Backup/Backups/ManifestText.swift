@@ -59,6 +59,7 @@ extension SnapshotManifest {
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
+        if let stored { object["stored"] = .mapping(stored.fields) }
         return SealedText.write(object)
     }
 
@@ -87,6 +88,7 @@ extension SnapshotManifest {
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
+        if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }
     }
 }
 

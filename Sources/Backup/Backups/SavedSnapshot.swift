@@ -70,13 +70,12 @@ struct TrailingHash {
 
     mutating func update(_ bytes: [UInt8]) {
         self.count += Int64(bytes.count)
-        self.tail += bytes
-        let settled = self.tail.count - self.size
-        guard settled > 0 else { return }
-        unsafe self.tail.withUnsafeBytes { buffer in
-            unsafe self.hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<settled]))
-        }
-        self.tail.removeFirst(settled)
+        // Only the last bytes are copied, because all of a snapshot passes through here.
+        let settled = max(0, bytes.count - self.size)
+        let held = self.tail + bytes[settled...]
+        self.hasher.update(Array(held.dropLast(self.size)))
+        unsafe bytes[..<settled].withUnsafeBytes { unsafe self.hasher.update($0) }
+        self.tail = held.suffix(self.size)
     }
 
     /// Compares the last 32 bytes with the hash of all before them, which is returned in hexadecimal.
@@ -101,7 +100,11 @@ package func sha256(_ bytes: some Sequence<UInt8>) -> String {
 
 extension BackupError {
     public init(_ error: DiskError) {
-        self.init(error.isStoreAway ? .unavailable : .disk, error.description)
+        if error.needsIdentity || error.isUndecodable {
+            self.init(error.needsIdentity ? .needsIdentity : .damaged, "\(error.path): \(error.reason)")
+        } else {
+            self.init(error.isStoreAway ? .unavailable : .disk, error.description)
+        }
     }
 
     /// Turns an error of the disk into a `BackupError`; a `BackupError` stays as it is.

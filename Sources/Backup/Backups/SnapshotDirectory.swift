@@ -14,6 +14,8 @@ package struct SnapshotDirectory: Sendable {
     static let chainName = "chain.json"
     /// The folder of the archived log. It holds no snapshots.
     package static let archiveName = "archive/"
+    /// What the name of a folder with the pieces of a WAL segment ends with.
+    package static let piecesSuffix = ".open"
     /// The largest size of a manifest, in bytes.
     private static let maximumManifestSize: Int64 = 1 << 20
     /// How often a change is tried again because others have changed the store meanwhile.
@@ -188,10 +190,10 @@ package struct SnapshotDirectory: Sendable {
             guard let snapshot else {
                 throw BackupError(.damaged, "\(self.path(Self.snapshot(name))): is missing, although its manifest is here")
             }
-            guard snapshot.size == manifest.sizeBytes else {
+            guard snapshot.size == manifest.storedBytes else {
                 let path = self.path(Self.snapshot(name))
                 throw BackupError(
-                    .damaged, "\(path): has \(snapshot.size) bytes, not the \(manifest.sizeBytes) of its manifest")
+                    .damaged, "\(path): has \(snapshot.size) bytes, not the \(manifest.storedBytes) of its manifest")
             }
             catalog.whole.append(name)
         } catch {

@@ -14,8 +14,10 @@ public protocol SnapshotStore: SnapshotReader {
     /// Refuses where the store lacks space for a snapshot of this many bytes. Does nothing where the free space is not known.
     func requireSpace(for sizeBytes: Int64) async throws(BackupError)
     /// Begins to receive a snapshot, and removes what unfinished ones left.
-    func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter
-    /// Reads the whole file again and compares its size, hash and contents with the manifest.
+    /// - Parameter streaming: Nil to store the snapshot as it is, and read its contents back from the store.
+    func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter
+    /// Reads the whole file again and compares its size, hash and contents with the manifest. Of a compressed or encrypted file
+    /// it compares the stored bytes alone.
     /// - Parameter progress: Called now and then with the bytes read and the file's size.
     func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void
@@ -42,6 +44,10 @@ public protocol SnapshotStore: SnapshotReader {
 
 extension SnapshotStore {
     public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {}
+
+    public func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter {
+        try await self.begin(name, streaming: nil)
+    }
 
     public func remove(_ manifest: SnapshotManifest) async throws(BackupError) { try await self.remove([manifest]) }
 
@@ -108,7 +114,7 @@ public struct SnapshotManifest: Sendable, Hashable {
     /// `file:///…/orders-20261122T230000Z.snapshot`
     public var uri: String
     public var labels: SnapshotLabels
-    /// Bytes of the file, the trailing hash included.
+    /// Bytes of the snapshot, the trailing hash included, before any compression or encryption.
     public var sizeBytes: Int64
     /// Hexadecimal SHA-256 of the database image, which is also the file's last 32 bytes.
     public var sha256: String
@@ -120,6 +126,11 @@ public struct SnapshotManifest: Sendable, Hashable {
     public var previousName: String
     /// One more than the predecessor's; 0 in manifests written before there were numbers.
     public var number: Int64
+    /// Nil if the file is neither compressed nor encrypted.
+    public var stored: StoredForm?
+
+    /// Bytes of the file in the store.
+    public var storedBytes: Int64 { self.stored?.sizeBytes ?? self.sizeBytes }
 
     public init(
         name: String, uri: String, labels: SnapshotLabels, sizeBytes: Int64, sha256: String, contents: SnapshotContents,
@@ -190,6 +201,8 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
         case denied
         /// There is no room left.
         case full
+        /// A file is encrypted, and no identity at hand opens it.
+        case needsIdentity
         case disk
     }
 
@@ -205,7 +218,7 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
     }
 
     /// Whether it is of no use to wait: a person has to do what the message says.
-    public var needsPerson: Bool { self.isLasting || [.denied, .full, .refused].contains(self.code) }
+    public var needsPerson: Bool { self.isLasting || [.denied, .full, .refused, .needsIdentity].contains(self.code) }
 
     public var description: String { self.message }
 }

@@ -53,28 +53,30 @@ struct KeyRows {
         return live
     }
 
-    private struct Row {
+    /// An `mvccpb.KeyValue` without its value, which may be large.
+    struct Row {
         var key: [UInt8] = []
         var modRevision: Int64 = 0
         var version: Int64 = 0
-    }
 
-    /// Reads an `mvccpb.KeyValue` but for its value, which may be large.
-    private func row(_ entry: BoltEntry) throws(BoltError) -> Row {
-        var row = Row()
-        do throws(WireError) {
-            var reader = try ProtoReader(entry.value)
+        init(_ bytes: ArraySlice<UInt8>) throws(WireError) {
+            var reader = try ProtoReader(bytes)
             while let field = try reader.nextField() {
                 switch field {
-                case 1: row.key = try reader.bytes()
-                case 3: row.modRevision = try reader.int64()
-                case 4: row.version = try reader.int64()
+                case 1: self.key = try reader.bytes()
+                case 3: self.modRevision = try reader.int64()
+                case 4: self.version = try reader.int64()
                 default: try reader.skip()
                 }
             }
+        }
+    }
+
+    private func row(_ entry: BoltEntry) throws(BoltError) -> Row {
+        do throws(WireError) {
+            return try Row(entry.value)
         } catch {
             throw BoltError(file: self.file, offset: entry.valueOffset, what: "this row is not a key and value: \(error)")
         }
-        return row
     }
 }

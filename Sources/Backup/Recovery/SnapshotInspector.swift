@@ -37,9 +37,15 @@ public enum SnapshotInspector {
     public static func inspect(
         _ path: String, _ disk: any Disk, progress: ((Progress) -> Void)?
     ) throws(BackupError) -> SnapshotContents {
+        let file: any DiskFile
+        do { file = try disk.open(path, .read) } catch { throw BackupError(error) }
+        defer { try? file.close() }
+        return try self.inspect(file, progress: progress)
+    }
+
+    static func inspect(_ file: any DiskFile, progress: ((Progress) -> Void)?) throws(BackupError) -> SnapshotContents {
+        let path = file.path
         do {
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
             let bolt = try BoltFile(file, size: SavedSnapshot.imageSize(ofFile: try file.size()))
             if let problem = bolt.metaProblem { throw problem }
             return try self.contents(of: bolt, progress: progress)

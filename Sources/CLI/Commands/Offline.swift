@@ -1,17 +1,9 @@
-internal import Backups
 internal import Domain
 internal import Glibc
 internal import Platform
 internal import Recovery
 internal import Rendering
 internal import YAML
-
-/// The disk of commands that need no controller: this machine's, and on it whatever is in buckets that the environment
-/// describes. What is read of them is kept until the command ends, in `TMPDIR` or `/var/tmp`: `/tmp` may be memory.
-func backupDisk() -> any Disk {
-    BackupDisk(
-        RealDisk(), stores: BackupStoreCache.shared, scratch: ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp", keeps: nil)
-}
 
 /// The output of a command that needs no controller.
 struct Output {

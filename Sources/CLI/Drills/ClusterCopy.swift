@@ -42,6 +42,7 @@ extension EtcdCluster {
                 "The copy has a WAL archive, but the spec has no backup.archive. Without it, \(self.metadata.name) "
                     + "can be restored only to its snapshots.")
         }
+        backup.encryption?.identityFile = self.spec.backup?.encryption?.identityFile.map(resolve)
         copy.spec.backup = backup
         if var tls = copy.spec.tls, tls.client != nil || tls.peer != nil {
             tls.client = nil

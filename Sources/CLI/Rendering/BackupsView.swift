@@ -31,14 +31,17 @@ package enum BackupsView {
         var table = TextTable(header: ["TAKEN", "REVISION", "SIZE", "KEPT BY", "UNTIL"])
         let showsProven = report.snapshots.contains { $0.verifiedAt != nil }
         if showsProven { table.header.append("PROVEN") }
+        let showsRecipients = report.snapshots.contains { !$0.recipientIDs.isEmpty }
+        if showsRecipients { table.header.append("ENCRYPTED FOR") }
         table.header.append("SNAPSHOT")
         table.rows = report.snapshots.map { row in
             var cells: [TextTable.Cell] = [
-                .init("\(row.takenAt)"), .init(String(row.revision)), .init(Human.bytes(row.sizeBytes)),
+                .init("\(row.takenAt)"), .init(String(row.revision)), .init(Human.bytes(row.storedBytes ?? row.sizeBytes)),
                 .init(row.keptBy.isEmpty ? "-" : row.keptBy.joined(separator: ",")),
                 .init(self.end(of: row), row.isRemovedNext ? .yellow : nil),
             ]
             if showsProven { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
+            if showsRecipients { cells.append(.init(row.recipientIDs.isEmpty ? "-" : row.recipientIDs.joined(separator: ","))) }
             return cells + [.init(row.uri)]
         }
         return table

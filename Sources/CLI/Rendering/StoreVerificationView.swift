@@ -6,14 +6,19 @@ package import YAML
 /// What `verify` prints of a whole backup store.
 package enum StoreVerificationView {
     package static func lines(_ result: StoreVerification, of path: String, style: Style) -> [String] {
-        var lines = ["\(path): \(result.problems.isEmpty ? style.paint("sound", .green) : style.paint("damaged", .red))"]
+        let good = result.unopened.isEmpty ? style.paint("sound", .green) : style.paint("stored bytes intact", .yellow)
+        var lines = ["\(path): \(result.problems.isEmpty ? good : style.paint("damaged", .red))"]
+        if let first = result.unopened.first {
+            lines.append("Only the stored bytes of \(Human.count(result.unopened.count, "encrypted file")) were checked.")
+            lines.append("  \(first)")
+        }
         let timelines = result.catalog.timelines
         for timeline in timelines {
             let name = timeline.snapshots.map(\.labels.cluster).last { !$0.isEmpty }.map { " (\($0))" } ?? ""
             let end = result.ends[timeline.clusterID].map { RestoreView.recoveryPoint($0.revision, $0.writtenBy) }
             let damaged = timeline.damagedSnapshots.isEmpty ? "" : ", \(timeline.damagedSnapshots.count) damaged"
             let fields = [
-                ("Snapshots", ["\(timeline.snapshots.count) sound\(damaged)"]),
+                ("Snapshots", ["\(timeline.snapshots.count) \(result.unopened.isEmpty ? "sound" : "intact")\(damaged)"]),
                 ("Window", timeline.windows.map { "\($0.lowerBound) to \($0.upperBound)" }),
                 ("Gaps", timeline.gaps.map(\.message)), ("Latest", [end ?? "nothing: it has no usable snapshot"]),
             ]
@@ -40,6 +45,7 @@ package enum StoreVerificationView {
         return .mapping([
             "sound": .bool(result.problems.isEmpty), "timelines": .sequence(timelines),
             "problems": .sequence(result.problems.map { .string($0) }),
+            "notDecrypted": .sequence(result.unopened.map { .string($0) }),
         ])
     }
 }

@@ -246,6 +246,7 @@ extension BackupError {
         case .unavailable: ActionError.storeAway
         case .denied: "StoreDenied"
         case .full: "StoreFull"
+        case .needsIdentity: "IdentityMissing"
         case .disk: "DiskFailed"
         }
     }

@@ -1,4 +1,5 @@
 public import Backups
+package import Codecs
 internal import Platform
 public import Resources
 public import Runtimes
@@ -16,12 +17,22 @@ public struct ClusterPaths: Sendable, Hashable {
     package let comparesKeys: Bool
     /// The cluster that is adopted or was, with absolute paths: its users and its authority stay.
     public let adopted: AdoptSpec?
+    /// How new backups are stored.
+    package let encoding: Encoding
+    /// Where the identities that decrypt backups are; nil if the spec names none.
+    package let identity: IdentitySource?
     let base: String
 
     /// Where the archives of the cluster's log are read: beside the snapshots.
     package var archives: String { "\(self.backups.path)/archive" }
     /// The directory in which they are written. From there they are sent to a store that is elsewhere.
-    public var spool: String { "\(self.backupDirectory)/archive" }
+    public var spool: String {
+        "\(self.isMirrored && !self.backups.isInBucket ? self.privateSpool : self.backupDirectory)/archive"
+    }
+    /// Has the spool of a directory store whose backups are encoded. The spool is plaintext, so it stays out of the store.
+    package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
+    /// Whether the store is written through a spool, because its files cannot be appended to.
+    package var isMirrored: Bool { self.backups.isInBucket || !self.encoding.isPlain }
 
     /// Whose snapshots there are this cluster's, and on what terms it writes to the store.
     public let snapshotOwner: SnapshotOwner
@@ -51,6 +62,15 @@ public struct ClusterPaths: Sendable, Hashable {
         self.cluster.pods = spec.runtime.kubernetes.map { PodConfiguration($0) }
         let secrets = [spec.tls?.client, spec.tls?.peer].compactMap { $0?.secret?.name }
         if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }
+        let encryption = spec.backup?.encryption
+        self.encoding = Encoding(
+            compresses: spec.backup?.compression != nil,
+            recipients: encryption?.recipients.compactMap { AgeRecipient($0) } ?? [])
+        self.identity =
+            encryption?.identitySecret.map {
+                .secret(SecretName(namespace: cluster.metadata.namespace, name: $0.name), key: $0.key)
+            }
+            ?? encryption?.identityFile.map { .file(absolutePath($0, from: base)) }
         let store = spec.backup?.store
         self.backupDirectory = absolutePath(
             store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", from: base)
@@ -68,6 +88,13 @@ public struct ClusterPaths: Sendable, Hashable {
         CertificateFiles(
             files, base: files.secret.map { SecretFile.directory(of: $0.name, in: self.cluster.namespace) } ?? self.base)
     }
+}
+
+/// Where a cluster's age identities are.
+package enum IdentitySource: Sendable, Hashable {
+    /// An absolute path on the controller's host.
+    case file(String)
+    case secret(SecretName, key: String)
 }
 
 extension EtcdCluster {

@@ -59,6 +59,7 @@ public struct LocationPolicy: Sendable {
         var all = [("spec.backup.store.directory.path", places.backupDirectory)]
         func add(_ field: String, _ path: String?) { if let path { all.append((field, path)) } }
         if places.backups.isInBucket { add("spec.backup.store.s3.prefix", places.backups.path) }
+        if case .file(let path) = places.identity { add("spec.backup.encryption.identityFile", path) }
         add("spec.auth.rootPasswordFile", places.rootPasswordFile(cluster.spec.auth))
         add("spec.bootstrap.adopt.passwordFile", places.adopted?.passwordFile)
         for (field, files) in [("spec.tls.client", cluster.spec.tls?.client), ("spec.tls.peer", cluster.spec.tls?.peer)] {

@@ -51,6 +51,10 @@ public struct BackupRow: Sendable, Hashable {
     public var isRemovedNext = false
     /// When a restore of it was last tried out, and succeeded.
     public var verifiedAt: Timestamp?
+    /// Bytes in the store; nil unless it is compressed or encrypted.
+    public var storedBytes: Int64?
+    /// The first characters of each public key that it is encrypted for. The identity of any one of them opens it.
+    public var recipientIDs: [String] = []
 
     public init(name: String, takenAt: Timestamp, revision: Int64, sizeBytes: Int64, uri: String, clusterID: String) {
         self.name = name

@@ -154,6 +154,9 @@ public struct BackupSpec: Sendable, Hashable {
     /// How snapshots are proven; nil for not at all.
     public var verification: VerificationSpec?
     public var retention = Retention()
+    /// Nil for none.
+    public var compression: BackupCompression?
+    public var encryption: BackupEncryptionSpec?
 
     public init() {}
 }

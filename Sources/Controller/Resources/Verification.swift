@@ -66,6 +66,8 @@ public struct VerificationStatus: Sendable, Hashable {
 /// The result of verifying a snapshot.
 public struct SnapshotVerification: Sendable, Hashable {
     public enum Result: String, Sendable, Hashable, CaseIterable {
+        /// It is encrypted, and the spec names no identity. Its stored bytes are intact; nothing else was checked.
+        case bytesChecked = "BytesChecked"
         /// The file is sound.
         case checked = "Checked"
         /// It was restored. There was nothing to compare its keys with.
@@ -124,6 +126,7 @@ public struct SnapshotVerification: Sendable, Hashable {
         let restored = self.restoreMilliseconds.map { "restored in \($0 / 1000).\($0 / 100 % 10) s" } ?? "restored"
         let replayed = self.replayedRevision.map { "; the WAL archive was replayed up to revision \($0)" } ?? ""
         return switch self.result {
+        case .bytesChecked: "only the stored bytes were checked, because the spec names no identity to decrypt them"
         case .checked: "its hash, pages and rows are intact"
         case .restored: "\(restored); there was nothing to compare its keys with\(replayed)"
         case .compared: "\(restored); its keys match the member's\(replayed)"

@@ -25,7 +25,7 @@ extension OperatorDeployment {
             do { found = try promise.futureResult.wait() } catch {
                 throw BackupError(.unavailable, (error as? ActionError)?.message ?? "\(error)")
             }
-            guard let found else { throw BackupError(.denied, "\(name), which credentialsSecret names, does not exist") }
+            guard let found else { throw BackupError(.denied, "\(name), which the spec names, does not exist") }
             return found.data.mapValues { String(decoding: $0, as: UTF8.self) }
         }
     }

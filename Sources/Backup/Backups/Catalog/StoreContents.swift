@@ -33,6 +33,8 @@ public struct SegmentSummary: Sendable, Hashable {
     public var seenAt: [UInt64: Timestamp] = [:]
     /// Whether every record was read and checked. Otherwise the summary comes from file names and time marks.
     public var isVerified = false
+    /// The IDs of the recipients that it is encrypted for, if they were looked up.
+    public var recipientIDs: [String] = []
 
     public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory

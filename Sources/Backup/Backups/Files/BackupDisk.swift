@@ -264,6 +264,7 @@ extension DiskError {
             case .conflict: ESTALE
             case .full: ENOSPC
             case .unavailable: EAGAIN
+            case .needsIdentity: ENOKEY
             case .incomplete, .damaged, .disk: EIO
             }
         // Whoever prints this names the path already.

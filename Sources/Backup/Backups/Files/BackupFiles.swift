@@ -237,8 +237,18 @@ public protocol BackupStores: Sendable {
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String)
     /// The same stores, but the whole bucket of `place` is read with its endpoint and its keys.
     func reading(bucketOf place: S3Location) -> any BackupStores
+    /// The keys and values of a Secret in Kubernetes. Blocks.
+    func secret(_ name: SecretName) throws(BackupError) -> [String: String]
 }
 
 extension BackupStores {
     public func reading(bucketOf place: S3Location) -> any BackupStores { self }
+
+    public func secret(_ name: SecretName) throws(BackupError) -> [String: String] { throw .noKubernetes(name) }
+}
+
+extension BackupError {
+    package static func noKubernetes(_ secret: SecretName) -> BackupError {
+        BackupError(.refused, "only the operator in Kubernetes can read \(secret)")
+    }
 }

@@ -229,6 +229,8 @@ public struct DirectoryFiles: BackupFiles {
                 try self.disk.remove(self.path(name))
                 try self.disk.syncDirectory(self.path(place.folder))
             }
+            // As in a bucket, a folder of pieces goes with its last file. This fails while it has others.
+            if place.folder.hasSuffix("\(SnapshotDirectory.piecesSuffix)/") { try? self.disk.remove(self.path(place.folder)) }
         }
     }
 

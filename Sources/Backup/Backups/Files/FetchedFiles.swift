@@ -220,7 +220,7 @@ final class ScratchBlocks: Sendable {
     private func place() throws(DiskError) -> (any DiskFile, Int64) {
         try self.state.withLock { (state) throws(DiskError) in
             let file: any DiskFile
-            if let made = state.file { file = made } else { file = try self.make() }
+            if let made = state.file { file = made } else { file = try self.disk.unnamedFile(in: self.directory) }
             state.file = file
             if let place = state.free.popLast() { return (file, place) }
             state.end += 1
@@ -247,24 +247,6 @@ final class ScratchBlocks: Sendable {
             return state.file
         }
         try? file?.close()
-    }
-
-    /// Makes the file, and takes its name away.
-    private func make() throws(DiskError) -> any DiskFile {
-        if try self.disk.stat(self.directory) == nil { try self.disk.makeDirectory(self.directory) }
-        var number = 0
-        while true {
-            let path = "\(self.directory)/.quorate-fetched-\(number)"
-            do throws(DiskError) {
-                let file = try self.disk.open(path, .createNew)
-                try self.disk.remove(path)
-                return file
-            } catch {
-                // Another's, who is about to take its name away; or left by one who died just then.
-                guard error.code == EEXIST, number < 1000 else { throw error }
-                number += 1
-            }
-        }
     }
 
     private func explaining<Value>(

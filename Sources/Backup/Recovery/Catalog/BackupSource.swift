@@ -92,6 +92,7 @@ public struct BackupSource: Sendable, Hashable {
                 let stretch = facts.stretches.first.flatMap { $0.firstIndex <= segment.after + 1 ? $0 : nil }
                 return (stretch?.lastIndex, damage.map { "at byte \($0.offset): \($0.what)" })
             } catch {
+                if error.code == .needsIdentity { throw BackupError(.needsIdentity, error.description) }
                 throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
             }
         }

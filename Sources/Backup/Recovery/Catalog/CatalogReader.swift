@@ -12,6 +12,8 @@ public struct CatalogReader {
     public private(set) var unreadableRoots: [BackupError] = []
     /// The first error that made a file unusable.
     private(set) var firstError: RecoveryError?
+    /// Why each encrypted file could not be opened, by its path. Their stored bytes are intact.
+    private(set) var unopened: [String: RecoveryError] = [:]
     let inventory: ArchiveInventory
     private let progress: ProgressReport?
     /// URIs of the snapshots whose hash was found to be right.
@@ -67,18 +69,30 @@ public struct CatalogReader {
         for (done, place) in places.enumerated() {
             let segment = self.contents.segments[place]
             self.progress?(RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count)))
-            let inventory = self.inventory
-            self.contents.segments[place] = try RecoveryError.inStore { () throws(BackupError) in try inventory.verify(segment)
+            do throws(BackupError) { self.contents.segments[place] = try self.inventory.verify(segment) } catch {
+                guard error.code == .needsIdentity else { throw RecoveryError(error) }
+                self.unopened[segment.path] = RecoveryError(error)
+                self.contents.segments[place].isVerified = true
             }
         }
         if !places.isEmpty { self.catalog = BackupCatalog(self.contents, self.results) }
         return !places.isEmpty
     }
 
-    /// Records that a snapshot is damaged or cannot be read.
+    /// Why a file of a path could not be decrypted; nil if all that were read could be.
+    func missingIdentity(along path: RecoveryPath) -> RecoveryError? {
+        let files = [try? path.snapshot?.path].compactMap(\.self) + path.segments.map(\.path)
+        return files.lazy.compactMap { self.unopened[$0] }.first
+    }
+
+    /// Records that a snapshot is damaged, cannot be read, or cannot be decrypted.
     /// - Throws: The error, if it only says that the store is unavailable.
     mutating func reject(_ snapshot: SnapshotManifest, _ error: RecoveryError) throws(RecoveryError) {
         guard !error.isStoreAway else { throw error }
+        guard error.code != .needsIdentity else {
+            self.unopened[try snapshot.path] = error
+            return
+        }
         self.firstError = self.firstError ?? error
         self.results.damagedSnapshots[snapshot.name] = error.description
         self.catalog = BackupCatalog(self.contents, self.results)

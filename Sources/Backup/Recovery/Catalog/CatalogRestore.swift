@@ -84,8 +84,15 @@ struct CatalogRestore {
     ) throws(RecoveryError) -> Value {
         var failed: [(path: RecoveryPath, error: RecoveryError)] = []
         while let path = self.paths(to: target).first(where: { path in !failed.contains { $0.path == path } }) {
+            if let error = self.reader.missingIdentity(along: path) {
+                // The data of surviving members may be enough without the backups.
+                guard !self.request.sources.isEmpty else { throw error }
+                failed.append((path, error))
+                continue
+            }
             if try self.reader.verify(path, checksHash: !self.request.skipsHashCheck) { continue }
             var request = try self.request(along: path, to: target)
+            request.chosen?.missingIdentity = failed.map(\.error).first { $0.code == .needsIdentity }
             request.deletedAt = deletedAt
             do throws(RecoveryError) {
                 return try work(request, self.reader.inventory.disk)
@@ -100,7 +107,9 @@ struct CatalogRestore {
         }
         guard let (path, error) = failed.first else { throw self.nothing(reaches: target) }
         if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
-        guard case .revision = target, let gap = path.gap, gap.cause != .damagedSnapshot else { throw error }
+        guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
+            throw error
+        }
         guard self.request.allowsDamagedLog else { throw RecoveryError(gap) }
         return try work(try self.request(along: path, to: .latest), self.reader.inventory.disk)
     }
@@ -220,6 +229,8 @@ struct ChosenBackups: Sendable, Hashable {
     var lastKnownEntry: UInt64 = 0
     /// Whether the restore may end at the path's gap.
     var acceptsGap = false
+    /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
+    var missingIdentity: RecoveryError?
 }
 
 extension RecoveryError {

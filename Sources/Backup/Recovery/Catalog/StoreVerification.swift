@@ -16,6 +16,8 @@ public struct StoreVerification: Sendable {
     public let catalog: BackupCatalog
     /// Everything that is damaged, missing or unreadable: a sentence each.
     public private(set) var problems: [String] = []
+    /// Why each encrypted file could not be opened: a sentence each. Only the stored bytes of those were checked.
+    public private(set) var unopened: [String] = []
     /// The last revision that can be restored of each timeline, by its cluster id.
     public private(set) var ends: [String: ReplayResult] = [:]
 
@@ -44,11 +46,12 @@ public struct StoreVerification: Sendable {
                 self.problems.append("\(segment.path): its timestamps are damaged or missing")
             }
         }
-        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader.inventory.disk, progress) }
+        self.unopened = reader.unopened.sorted { $0.key < $1.key }.map(\.value.description)
+        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader, progress) }
     }
 
     private mutating func replay(
-        _ timeline: Timeline, _ scratch: String, _ disk: any Disk, _ progress: ProgressReport?
+        _ timeline: Timeline, _ scratch: String, _ reader: CatalogReader, _ progress: ProgressReport?
     ) throws(RecoveryError) {
         let newest = timeline.snapshots.last
         self.ends[timeline.clusterID] = newest.map {
@@ -58,8 +61,9 @@ public struct StoreVerification: Sendable {
             var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
             let first = path.snapshot?.contents.raftIndex ?? 0
             path.segments = range.segments.filter { $0.last >= first }
+            guard reader.missingIdentity(along: path) == nil else { continue }
             do throws(RecoveryError) {
-                let result = try Self.replay(path, scratch, disk, progress)
+                let result = try Self.replay(path, scratch, reader.inventory.disk, progress)
                 if range.last >= newest?.contents.raftIndex ?? 0 { self.ends[timeline.clusterID] = result }
             } catch {
                 guard error.code != .disk else { throw error }
@@ -70,10 +74,11 @@ public struct StoreVerification: Sendable {
 
     /// Verifies the part of the archive from a snapshot to the next one, or to its end.
     /// - Parameter scratch: A path that does not exist; nil to read the records without replaying them.
-    /// - Returns: The segments of that part that are damaged, and how far the replay came.
+    /// - Returns: The segments of that part that are damaged, how far the replay came, and why a segment could not be
+    ///   decrypted. In that case only the stored bytes were checked.
     public static func checkArchive(
         after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, disk: any Disk
-    ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?) {
+    ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {
         var reader = CatalogReader(source, disk: disk)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         var path = RecoveryPath(clusterID: snapshot.labels.clusterID)
@@ -81,8 +86,9 @@ public struct StoreVerification: Sendable {
             path = reader.catalog[path.clusterID]?.path(from: snapshot) ?? path
         } while try reader.verify(path, checksHash: false)
         let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
-        guard let scratch, path.lastEntry > snapshot.contents.raftIndex else { return (damaged, nil) }
-        return (damaged, try self.replay(path, scratch, reader.inventory.disk, nil))
+        let missing = reader.missingIdentity(along: path)
+        guard let scratch, missing == nil, path.lastEntry > snapshot.contents.raftIndex else { return (damaged, nil, missing) }
+        return (damaged, try self.replay(path, scratch, reader.inventory.disk, nil), nil)
     }
 
     private static func replay(

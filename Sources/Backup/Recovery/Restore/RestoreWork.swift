@@ -89,8 +89,15 @@ struct RestoreWork {
         guard let chosen = self.request.chosen else { return }
         self.report.losses += chosen.losses
         self.report.omitted = chosen.losses
-        guard let gap = chosen.path.gap else { return }
         let reached = max(self.plan.entries?.upperBound ?? 0, self.evidence.databases.map(\.index).max() ?? 0)
+        if let error = chosen.missingIdentity {
+            guard reached >= chosen.lastKnownEntry else {
+                try self.writer.abandon()
+                throw error
+            }
+            self.report.notes.append("encrypted backups were not read, and hold no later entries than the other sources")
+        }
+        guard let gap = chosen.path.gap else { return }
         let isBridged = !self.request.sources.isEmpty && reached > gap.after && reached >= chosen.lastKnownEntry
         guard !isBridged || gap.cause == .lostTimes else { return self.report.notes.append(gap.message) }
         guard chosen.acceptsGap else {

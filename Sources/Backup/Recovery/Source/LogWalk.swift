@@ -1,3 +1,4 @@
+internal import Backups
 internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
@@ -45,8 +46,11 @@ struct LogWalk {
             }
         for name in names {
             let path = "\(self.facts.directory)/\(name)"
-            let info: FileInfo?
-            do throws(DiskError) { info = try self.disk.stat(path) } catch {
+            var info: FileInfo?
+            do throws(DiskError) {
+                info = try self.disk.stat(path)
+                if info != nil, self.disk is DecodingDisk { info?.size = try self.disk.decodedSize(of: path) }
+            } catch {
                 throw WALError(error)
             }
             guard let info else { continue }

@@ -14,6 +14,8 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
         case unreachable
         /// It would be unsafe; the message names what overrides, where something does.
         case refused
+        /// A file is encrypted, and no identity at hand opens it.
+        case needsIdentity
         /// The disk failed.
         case disk
     }
@@ -51,11 +53,19 @@ extension RecoveryError {
     }
 
     public init(_ error: DiskError) {
+        if error.needsIdentity || error.isUndecodable {
+            self.init(error.needsIdentity ? .needsIdentity : .damaged, error.path, error.reason)
+            return
+        }
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.isStoreAway = error.isStoreAway
     }
 
     public init(_ error: WALError) {
+        if let cause = error.cause, cause.needsIdentity || cause.isUndecodable {
+            self.init(cause)
+            return
+        }
         let code: Code =
             switch error.code {
             case .disk: .disk
@@ -72,6 +82,7 @@ extension RecoveryError {
             switch error.code {
             case .disk, .unavailable, .denied, .full, .conflict: .disk
             case .incomplete, .damaged, .notFound, .refused: .damaged
+            case .needsIdentity: .needsIdentity
             }
         self.init(code, "", error.message)
         self.isStoreAway = error.code == .unavailable
@@ -112,6 +123,7 @@ public struct Finding: Sendable, Hashable {
 /// How far a long look, or a long work, has come.
 public struct RecoveryProgress: Sendable, Hashable {
     public enum Step: String, Sendable, Hashable {
+        case decoding = "Decoding"
         case hashing = "Hashing"
         case walking = "Walking"
         case counting = "Counting"

@@ -59,7 +59,6 @@ public struct RecoverySource: Sendable, Hashable {
         // A file is what is in it: people call their snapshots what they like. A name counts where the content says nothing.
         if try !self.holdsDatabase(path, disk) {
             try self.refuseSQLite(path, disk)
-            try self.refusePacked(path, disk)
             if SegmentName(Self.lastName(path)) != nil {
                 throw RecoveryError(.notFound, path, "this is one segment of a WAL; give the directory it is in")
             }
@@ -69,6 +68,9 @@ public struct RecoverySource: Sendable, Hashable {
                     "this .snap file holds only members, no keys; give the data directory it is in")
             }
         }
+        // The disk may decode the file.
+        var info = info
+        info.size = try RecoveryError.onDisk { () throws(DiskError) in try disk.decodedSize(of: path) }
         if let image = SavedSnapshot.imageSize(ofFile: info.size) {
             let database = DatabaseFile(path: path, imageSize: image, hasHash: true, modified: info.modified)
             return RecoverySource(path: path, kind: .snapshot, database: database)
@@ -79,23 +81,6 @@ public struct RecoverySource: Sendable, Hashable {
                 "the file is truncated; a database is a multiple of 512 bytes, and a snapshot adds a hash of 32 bytes")
         }
         return RecoverySource(path: path, kind: .database, database: Self.bare(path, info))
-    }
-
-    /// Other tools compress or encrypt their snapshots. Such a file is intact, and must not be reported as truncated.
-    private static func refusePacked(_ path: String, _ disk: any Disk) throws(RecoveryError) {
-        let formats: [(magic: [UInt8], name: String, command: String)] = [
-            ([0x1F, 0x8B], "compressed with gzip", "gzip -dc"), ([0x50, 0x4B, 3, 4], "a zip archive", "unzip -p"),
-            ([0x28, 0xB5, 0x2F, 0xFD], "compressed with zstd", "zstd -dc"),
-            (Array("age-encryption.org/".utf8), "encrypted with age", "age -d -i KEY_FILE"),
-        ]
-        let start = try RecoveryError.onDisk { () throws(DiskError) in
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
-            return try file.read(at: 0, count: 32)
-        }
-        guard let format = formats.first(where: { start.starts(with: $0.magic) }) else { return }
-        throw RecoveryError(
-            .notFound, path, "this file is \(format.name); unpack it first: \(format.command) FILE > snapshot.db")
     }
 
     /// kine's table is no file of etcd's. A restore makes one of it.

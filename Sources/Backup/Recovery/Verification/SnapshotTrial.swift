@@ -59,7 +59,15 @@ public enum SnapshotTrial {
         return Restored(duration: duration, isCompared: true)
     }
 
+    /// Nothing but damage proves anything.
+    private static func failure(_ error: BackupError) -> RecoveryError {
+        var failure = RecoveryError(error)
+        failure.code = error.code == .damaged || error.code == .incomplete ? .damaged : .disk
+        return failure
+    }
+
     /// Reads the whole file, and compares its size and hash with the manifest: a file may be sound, and another one.
+    /// - Throws: An error of code `needsIdentity` if it cannot be decrypted, and its stored bytes are intact.
     static func checkHash(
         _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, progress: ((Int64, Int64) -> Void)? = nil
     ) throws(RecoveryError) {
@@ -67,10 +75,10 @@ public enum SnapshotTrial {
         do throws(BackupError) {
             (size, hash) = try SavedSnapshot.verify(path, disk, progress: progress)
         } catch {
-            var trouble = RecoveryError(error)
-            // Nothing but damage proves anything.
-            trouble.code = error.code == .damaged || error.code == .incomplete ? .damaged : .disk
-            throw trouble
+            guard error.code == .needsIdentity else { throw self.failure(error) }
+            // Damage to the header can look like a missing identity.
+            do throws(BackupError) { try manifest.stored?.verify(path, disk) } catch { throw self.failure(error) }
+            throw RecoveryError(error)
         }
         guard (size, hash) == (manifest.sizeBytes, manifest.sha256) else {
             throw RecoveryError(

@@ -205,7 +205,7 @@ public final class LogArchiver {
             self.mustBegin = false
         }
         if self.mustBegin { self.close() }
-        var archive = try self.archive ?? (self.mustBegin ? nil : self.newest(of: metadata.clusterID, now))
+        var archive = try self.archive ?? (self.mustBegin ? nil : self.newest(log, metadata, now))
         if let end = archive?.position.index {
             do throws(WALError) {
                 self.follower = try LogFollower(log, after: end, disk: self.disk)
@@ -224,10 +224,47 @@ public final class LogArchiver {
         self.entries = CommittedEntries(after: open.position)
     }
 
-    private func newest(of clusterID: UInt64, _ now: Timestamp) throws -> OpenArchive? {
-        let archives = try self.archives.locations().filter { $0.clusterID == clusterID }
-        guard let last = archives.max(by: { $0.base < $1.base }) else { return nil }
-        return try OpenArchive(resuming: last, of: self.cluster, in: self.root, self.disk, self.settings, now)
+    /// Resumes the cluster's newest archive, or begins its successor; nil if there is none, or the log does not continue it.
+    private func newest(_ log: String, _ metadata: WALMetadata, _ now: Timestamp) throws -> OpenArchive? {
+        let last = try self.archives.locations().filter { $0.clusterID == metadata.clusterID }.max { $0.base < $1.base }
+        let elsewhere = ArchivesElsewhere(root: self.root, disk: self.disk)
+        var handover = try elsewhere.handover(of: metadata.clusterID)
+        if let last, last.base >= handover?.location.base ?? 0 {
+            guard try self.archives.directory(last).isMirrored() else {
+                return try OpenArchive(resuming: last, of: self.cluster, in: self.root, self.disk, self.settings, now)
+            }
+            handover = try self.archives.handOver(last)
+        }
+        guard let end = handover?.end else { return nil }
+        guard let term = try self.term(of: end, in: log) else {
+            self.began = "the WAL was purged beyond entry \(end), where the archive ends"
+            return nil
+        }
+        return try OpenArchive(
+            beginning: ArchiveLocation(clusterID: metadata.clusterID, base: end), after: WALSnapshot(index: end, term: term),
+            metadata, of: self.cluster, in: self.root, self.disk, self.settings, now)
+    }
+
+    /// The term of an entry in a member's log; nil if it was purged.
+    private func term(of index: UInt64, in log: String) throws -> UInt64? {
+        var (term, last): (UInt64?, UInt64) = (nil, 0)
+        try LogReader.forEach(log, disk: self.disk) { item in
+            switch item.kind {
+            case .entry(let entry):
+                // A later leader's entry replaces an earlier one's.
+                if entry.index == index { term = entry.term }
+                last = entry.index
+            case .snapshot(let snapshot):
+                if snapshot.index == index { term = snapshot.term }
+                last = max(last, snapshot.index)
+            default: break
+            }
+            return true
+        }
+        guard last >= index else {
+            throw ArchiveError("\(log): the WAL has not reached entry \(index), where the archive ends")
+        }
+        return term
     }
 
     /// Begins an archive at the oldest snapshot whose following entries the log still has.

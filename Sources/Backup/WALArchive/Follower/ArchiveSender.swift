@@ -150,6 +150,7 @@ actor ArchiveSender {
         if let mirror { return mirror }
         var settings = ArchiveMirror.Settings()
         settings.lag = self.route.timeout ?? settings.lag
+        settings.encoding = self.route.encoding
         let files = try self.files()
         let mirror = ArchiveMirror(
             spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk, settings: settings)

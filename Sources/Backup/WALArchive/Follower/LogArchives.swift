@@ -1,5 +1,6 @@
 public import Backups
 package import EtcdAPI
+package import Codecs
 internal import EtcdWire
 public import Platform
 internal import Synchronization
@@ -43,7 +44,7 @@ public final class LogArchives: Sendable {
         package var cluster: String
         /// The directory in which the cluster's archives are written.
         package var root: String
-        /// The bucket that they are sent to; nil where the directory is in the backup store itself.
+        /// The store that they are sent to; nil where the directory is in the backup store itself.
         package var bucket: BackupLocation?
         /// The directory of a member's log.
         package var log: String
@@ -58,6 +59,8 @@ public final class LogArchives: Sendable {
         package var kept: KeptSnapshots?
         /// Who must own the backup store for the archive there to be changed; nil to skip that check.
         package var writer: StoreWriter?
+        /// How the archive is stored in `bucket`.
+        package var encoding = Encoding.plain
 
         package init(
             cluster: String, root: String, bucket: BackupLocation? = nil, log: String, endpoints: [String],
@@ -84,6 +87,7 @@ public final class LogArchives: Sendable {
             /// For how long an entry may wait to be sent.
             var timeout: Duration?
             var writer: StoreWriter?
+            var encoding: Encoding
         }
 
         var route: Route {
@@ -91,7 +95,7 @@ public final class LogArchives: Sendable {
             let timeout = min(self.maxLag * 3 / 5, .seconds(60))
             return Route(
                 cluster: self.cluster, root: self.root, bucket: self.bucket, timeout: self.bucket == nil ? nil : timeout,
-                writer: self.writer)
+                writer: self.writer, encoding: self.encoding)
         }
     }
 

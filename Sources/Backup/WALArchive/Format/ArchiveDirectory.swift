@@ -2,6 +2,7 @@ public import Backups
 internal import Digests
 internal import Glibc
 public import Platform
+internal import YAML
 
 /// A directory with the archived log of one cluster, without gaps from one entry on.
 ///
@@ -13,6 +14,8 @@ public import Platform
 public struct ArchiveDirectory: Sendable {
     static let manifestSuffix = ".manifest.json"
     static let timesSuffix = ".times"
+    /// Of the file with the ``StoredForm`` of a closed segment that is compressed or encrypted.
+    static let storedSuffix = ".stored.json"
     static let startName = "start.json"
     /// Of a folder with the pieces of a segment, in a bucket.
     static let piecesSuffix = ArchivePiece.folderSuffix
@@ -51,6 +54,8 @@ public struct ArchiveDirectory: Sendable {
         /// The entry before the archive's first, where older segments were removed.
         public var start: LogPosition?
 
+        /// The stored form of each closed segment that is compressed or encrypted, by name.
+        var stored: [String: StoredForm] = [:]
         /// The hash that the next manifest names.
         var head = ""
         /// The first segment's name, where older ones were removed.
@@ -71,7 +76,7 @@ public struct ArchiveDirectory: Sendable {
     }
 
     private func look() throws(BackupError) -> Catalog {
-        let disk = (self.disk as? BackupDisk)?.forOneLook() ?? self.disk
+        let disk = (self.disk.stored as? BackupDisk)?.forOneLook() ?? self.disk.stored
         var catalog = Catalog()
         do throws(DiskError) { catalog.names = try disk.list(self.path) } catch {
             guard error.code == ENOENT else { throw BackupError(wrapping: error) }
@@ -92,7 +97,7 @@ public struct ArchiveDirectory: Sendable {
             if let first = catalog.open.first {
                 catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, although later segments have"
             }
-            try self.add(name, to: &catalog, disk)
+            try self.add(name, isEncoded: all.contains(name + Self.storedSuffix), to: &catalog, disk)
         }
         return catalog
     }
@@ -108,7 +113,7 @@ public struct ArchiveDirectory: Sendable {
         }
     }
 
-    private func add(_ name: String, to catalog: inout Catalog, _ disk: any Disk) throws(BackupError) {
+    private func add(_ name: String, isEncoded: Bool, to catalog: inout Catalog, _ disk: any Disk) throws(BackupError) {
         try self.noting(name, in: &catalog) { catalog throws(BackupError) in
             let path = "\(self.path)/\(name)\(Self.manifestSuffix)"
             let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
@@ -118,9 +123,10 @@ public struct ArchiveDirectory: Sendable {
             }
             let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
             guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was read") }
-            guard size == segment.sizeBytes else {
-                throw BackupError(
-                    .damaged, "\(self.path)/\(name): has \(size) bytes, not the \(segment.sizeBytes) of its manifest")
+            if isEncoded { catalog.stored[name] = try self.storedForm(of: name, disk) }
+            let expected = catalog.stored[name]?.sizeBytes ?? segment.sizeBytes
+            guard size == expected || size == segment.sizeBytes else {
+                throw BackupError(.damaged, "\(self.path)/\(name): has \(size) bytes, not the \(expected) of its manifest")
             }
             let before = catalog.closed.last?.last ?? catalog.start
             guard segment.previous == catalog.head, before == nil || segment.after == before else {
@@ -130,6 +136,14 @@ public struct ArchiveDirectory: Sendable {
             catalog.closed.append(segment)
             catalog.head = sha256(bytes)
         }
+    }
+
+    /// Nil for a segment that has no record of its stored form.
+    func storedForm(of segment: String, _ disk: any Disk) throws(BackupError) -> StoredForm? {
+        let path = "\(self.path)/\(segment)\(Self.storedSuffix)"
+        guard try self.onDisk({ () throws(DiskError) in try disk.stat(path) })?.isDirectory == false else { return nil }
+        return try StoredForm(
+            try SealedText.read(try self.read(path, limit: 1 << 20, disk, gone: .conflict), of: path), of: path)
     }
 
     /// Notes in the catalog what is wrong with a file.

@@ -1,4 +1,5 @@
 public import Backups
+internal import Codecs
 internal import Glibc
 public import Platform
 
@@ -10,8 +11,9 @@ public struct ArchiveInventory {
     /// Reads the records of a segment. Returns its last readable entry, if it has one, and what stops the reading there.
     public typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
 
-    /// Reads segments that exist only in pieces too.
+    /// Reads segments that exist only in pieces too, and decodes them if the given disk does.
     public let disk: any Disk
+    /// Reads files as they are stored.
     private let source: any Disk
     private let readSegment: SegmentReader
     /// The last entries of the snapshots, by cluster id.
@@ -19,8 +21,9 @@ public struct ArchiveInventory {
 
     /// - Parameter snapshots: Those whose times are looked up.
     public init(disk: any Disk, snapshots: [SnapshotManifest], readSegment: @escaping SegmentReader) {
-        self.source = disk
-        self.disk = PiecedDisk(disk)
+        self.source = disk.stored
+        let pieced = PiecedDisk(disk.stored)
+        self.disk = (disk as? DecodingDisk)?.over(pieced) ?? pieced
         self.readSegment = readSegment
         self.snapshotEntries = Dictionary(grouping: snapshots, by: \.labels.clusterID).mapValues {
             $0.map(\.contents.raftIndex)
@@ -39,6 +42,7 @@ public struct ArchiveInventory {
     }
 
     /// Reads every record of a segment, and compares where it ends with where it should.
+    /// - Throws: ``BackupError/Code/needsIdentity`` if it cannot be decrypted, and its stored bytes are intact.
     public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         // The marks are read first: while an archive grows, the entries that they name are durable before them.
         let (marks, timesFailure) = try self.marks(of: segment)
@@ -50,6 +54,10 @@ public struct ArchiveInventory {
             reason = found.damage ?? reason
         } catch {
             guard error.code != .unavailable else { throw error }
+            if error.code == .needsIdentity {
+                guard let damage = try self.storedDamage(of: segment) else { throw error }
+                reason = damage
+            }
             verified.last = segment.after
             reason = reason ?? "it cannot be read: \(error.message)"
         }
@@ -69,20 +77,53 @@ public struct ArchiveInventory {
         return verified
     }
 
-    /// Verifies the segments that do not match their manifests, which takes one read of each manifest.
+    /// What is wrong with the stored bytes of an encrypted segment. Pieces have their own hashes, which a listing checks.
+    private func storedDamage(of segment: SegmentSummary) throws(BackupError) -> String? {
+        do throws(BackupError) {
+            let directory = ArchiveDirectory(segment.directory, disk: self.source)
+            if let stored = try directory.storedForm(of: segment.name, self.source) {
+                try stored.verify(segment.path, self.source)
+            } else if try self.read(ArchivedSegment.manifestName(of: segment.path)) != nil {
+                return "its \(ArchiveDirectory.storedSuffix) file is missing, so it cannot be checked without its identity"
+            }
+            return nil
+        } catch {
+            guard error.code != .unavailable else { throw error }
+            return error.message
+        }
+    }
+
+    /// Verifies the segments that do not match their manifests, and looks up the recipients of all. That takes one read of each
+    /// manifest.
     public func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
-        var suspects: [String: String] = [:]
+        var catalogs: [String: ArchiveDirectory.Catalog] = [:]
         for directory in Set(segments.map(\.directory)) {
             do throws(BackupError) {
-                let damaged = try ArchiveDirectory(directory, disk: self.source).catalog().damaged
-                for (name, reason) in damaged { suspects["\(directory)/\(name)"] = reason }
+                catalogs[directory] = try ArchiveDirectory(directory, disk: self.source).catalog()
             } catch {
                 if error.code == .unavailable { throw error }
             }
         }
-        return try segments.map { segment throws(BackupError) in
-            suspects[segment.path] == nil ? segment : try self.verify(segment)
+        let closed = catalogs.mapValues { Set($0.closed.map(\.name)) }
+        return try segments.map { listed throws(BackupError) in
+            var segment = listed
+            let catalog = catalogs[segment.directory]
+            segment.recipientIDs = catalog?.stored[segment.name]?.recipientIDs ?? []
+            if closed[segment.directory]?.contains(segment.name) != true, segment.recipientIDs.isEmpty {
+                segment.recipientIDs = self.recipientIDs(ofPieces: segment)
+            }
+            guard catalog?.damaged[segment.name] != nil else { return segment }
+            do throws(BackupError) { return try self.verify(segment) } catch {
+                guard error.code == .needsIdentity else { throw error }
+                return segment
+            }
         }
+    }
+
+    private func recipientIDs(ofPieces segment: SegmentSummary) -> [String] {
+        guard let file = try? self.disk.stored.open(segment.path, .read) else { return [] }
+        defer { try? file.close() }
+        return Set(((try? FileParts(of: file)?.recipientIDs(in: file)) ?? []).joined()).sorted()
     }
 
     // MARK: Listing
@@ -221,11 +262,23 @@ public struct ArchiveInventory {
             return isClosed ? nil : .init("its last piece, \(name), is damaged or cannot be read", lostThrough: nil)
         }
         let isWhole =
-            sizes.log >= piece.logStart + Int64(piece.log.count) && sizes.times >= piece.timesStart + Int64(piece.times.count)
+            piece.times.isEmpty
+            ? self.decodedSize(of: segment) ?? sizes.log >= piece.logStart + Int64(piece.logSize)
+            : sizes.times >= piece.timesStart + Int64(piece.times.count)
         guard !isWhole else { return nil }
         let missing = names.enumerated().first { UInt64($0.element) != UInt64($0.offset) }?.offset
         let what = missing.map { "piece \($0) is missing" } ?? "one of its pieces is damaged or cannot be read"
         return .init("\(what), so the pieces after it cannot be used", lostThrough: TimeMarkText.lastIndex(in: piece.times))
+    }
+
+    /// How many decoded bytes a compressed or encrypted segment has at most; nil for a plain one.
+    private func decodedSize(of segment: SegmentSummary) -> Int64? {
+        guard let file = try? self.disk.stored.open(segment.path, .read) else { return nil }
+        defer { try? file.close() }
+        if let parts = try? FileParts(of: file) { return parts.decodedSize }
+        // Its closing is under way or done: the whole file is written only after its last piece.
+        let prefix = (try? file.read(at: 0, count: ContentFormat.prefixSize)) ?? []
+        return ContentFormat(of: prefix) == nil ? nil : .max
     }
 }
 

@@ -8,7 +8,7 @@ internal import YAML
 /// segment.
 public struct ArchivePiece: Sendable, Hashable {
     /// What the folder of a segment's pieces has after the segment's name.
-    public static let folderSuffix = ".open"
+    public static let folderSuffix = SnapshotDirectory.piecesSuffix
     /// The most bytes of log, time marks and manifest together that a writer puts into one.
     public static let maximumBytes = 8 << 20
 
@@ -21,7 +21,9 @@ public struct ArchivePiece: Sendable, Hashable {
     public var previous: String
     /// The place of the first byte of ``log`` in the segment.
     public var logStart: Int64
+    /// As it is stored: compressed or encrypted if ``decodedLogSize`` is set.
     public var log: [UInt8]
+    public var decodedLogSize: Int?
     /// The place of the first byte of ``times`` in the segment's file of time marks.
     public var timesStart: Int64
     public var times: [UInt8]
@@ -43,6 +45,9 @@ public struct ArchivePiece: Sendable, Hashable {
         self.manifest = manifest
     }
 
+    /// How many bytes of the segment it has.
+    public var logSize: Int { self.decodedLogSize ?? self.log.count }
+
     /// The name of a piece's file. Names sort as the numbers do.
     /// - Parameter segment: With its folder, where the name is to have it.
     public static func name(_ segment: String, _ number: UInt64) -> String {
@@ -56,6 +61,8 @@ public struct ArchivePiece: Sendable, Hashable {
 extension ArchivePiece {
     private static let apiVersion = "quorate.dev/v1alpha1"
     private static let kind = "ArchivePiece"
+    /// Another kind, so that versions which cannot decode the log do not take it for a plain one.
+    private static let encodedKind = "EncodedArchivePiece"
     /// The longest head that is read, in bytes.
     private static let maximumHead = 1 << 16
 
@@ -63,9 +70,9 @@ extension ArchivePiece {
     /// the manifest. The line has their sizes and their hash.
     public func encoded() -> [UInt8] {
         let body = self.log + self.times + self.manifest
-        let head: Mapping = [
+        var head: Mapping = [
             "apiVersion": .string(Self.apiVersion),
-            "kind": .string(Self.kind),
+            "kind": .string(self.decodedLogSize == nil ? Self.kind : Self.encodedKind),
             "segment": .string(self.segment),
             "number": .int(self.number),
             "writer": .string(self.writer),
@@ -77,6 +84,7 @@ extension ArchivePiece {
             "manifestBytes": .int(self.manifest.count),
             "sha256": .string(sha256(body)),
         ]
+        if let decodedLogSize { head["decodedLogBytes"] = .int(decodedLogSize) }
         return SealedLine.write(head) + body
     }
 
@@ -87,7 +95,7 @@ extension ArchivePiece {
         }
         let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
         let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, kind == Self.kind else {
+        guard version == Self.apiVersion, kind == Self.kind || kind == Self.encodedKind else {
             throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
         }
         let body = bytes[(end + 1)...]
@@ -108,6 +116,7 @@ extension ArchivePiece {
             segment: try reader.text("segment"), number: try reader.integer("number"), writer: try reader.text("writer"),
             previous: try reader.text("previous"), logStart: try start("logStart"), log: try part("logBytes"),
             timesStart: try start("timesStart"), times: try part("timesBytes"), manifest: try part("manifestBytes"))
+        if kind == Self.encodedKind { self.decodedLogSize = Int(try reader.integer("decodedLogBytes") as UInt32) }
         guard rest.isEmpty, try reader.text("sha256") == sha256(body) else {
             throw BackupError(
                 .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")

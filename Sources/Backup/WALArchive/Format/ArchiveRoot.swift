@@ -36,7 +36,7 @@ public struct ArchiveRoot: Sendable {
     private let files: any BackupFiles
     /// The folder in the store's files; empty, or with a `/` at its end.
     private let folder: String
-    private let disk: any Disk
+    private var disk: any Disk
 
     /// A directory of this machine.
     public init(_ path: String, disk: any Disk) {
@@ -55,6 +55,13 @@ public struct ArchiveRoot: Sendable {
         self.files = files
         self.folder = folder
         self.disk = disk
+    }
+
+    /// The same archives, in which a segment that is only in pieces can be read as a file, as it always can in a bucket.
+    var readingPieces: ArchiveRoot {
+        var root = self
+        if !SnapshotLocation.isInBucket(self.path) { root.disk = PiecedDisk(self.disk) }
+        return root
     }
 
     /// The archives, sorted, without those that are being removed; none where there is no such directory.

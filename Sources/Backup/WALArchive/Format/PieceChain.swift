@@ -11,9 +11,13 @@ struct PieceChain: Sendable {
         /// Hexadecimal SHA-256 of the piece's file.
         var hash: String
         var writer: String
-        /// Which bytes of the segment it has, and which of its time marks.
+        /// Which of the stored bytes of the segment it has, and which of its time marks.
         var log: Range<Int>
         var times: Range<Int>
+        /// Nil if its part of the segment is stored as it is.
+        var decodedLogSize: Int?
+        /// Where it ends in the decoded segment.
+        var logEnd: Int
     }
 
     /// What the tags of files begin with that are made of pieces; the hash of a piece follows.
@@ -56,15 +60,16 @@ struct PieceChain: Sendable {
     mutating func add(_ bytes: [UInt8], of file: BackupFile) -> Bool {
         guard let piece = try? ArchivePiece(decoding: bytes, of: file.name) else { return false }
         let last = self.links.last
-        let (logEnd, timesEnd) = (last?.log.upperBound ?? 0, last?.times.upperBound ?? 0)
+        let (storedEnd, logEnd, timesEnd) = (last?.log.upperBound ?? 0, last?.logEnd ?? 0, last?.times.upperBound ?? 0)
         guard !self.isClosed, piece.segment == FileName(self.segment).leaf, piece.number == UInt64(self.links.count),
             piece.previous == last?.hash ?? "", piece.logStart == logEnd, piece.timesStart == timesEnd,
-            logEnd + piece.log.count <= Self.maximumBytes, timesEnd + piece.times.count <= Self.maximumBytes
+            max(storedEnd + piece.log.count, logEnd + piece.logSize, timesEnd + piece.times.count) <= Self.maximumBytes
         else { return false }
         self.links.append(
             Link(
                 tag: file.tag, modified: file.modified, hash: sha256(bytes), writer: piece.writer,
-                log: logEnd..<logEnd + piece.log.count, times: timesEnd..<timesEnd + piece.times.count))
+                log: storedEnd..<storedEnd + piece.log.count, times: timesEnd..<timesEnd + piece.times.count,
+                decodedLogSize: piece.decodedLogSize, logEnd: logEnd + piece.logSize))
         self.manifest = piece.manifest
         self.bytes?.log += piece.log
         self.bytes?.times += piece.times
@@ -86,7 +91,8 @@ struct PieceChain: Sendable {
     var whole: PiecedSegment? {
         guard let last = self.links.last, let bytes = self.bytes else { return nil }
         return PiecedSegment(
-            next: UInt64(self.links.count), head: last.hash, log: bytes.log, times: bytes.times, manifest: self.manifest,
+            next: UInt64(self.links.count), head: last.hash, log: bytes.log, logSize: last.logEnd,
+            isEncoded: self.links.contains { $0.decodedLogSize != nil }, times: bytes.times, manifest: self.manifest,
             writer: last.writer)
     }
 
@@ -96,21 +102,35 @@ struct PieceChain: Sendable {
     var files: [BackupFile] {
         [(self.segment, \Link.log), (self.segment + ArchiveDirectory.timesSuffix, \Link.times)].compactMap { name, part in
             // A piece without bytes of a file leaves its tag as it was.
-            guard let link = self.links.last(where: { !$0[keyPath: part].isEmpty }) ?? self.links.first else { return nil }
+            guard let place = self.links.lastIndex(where: { !$0[keyPath: part].isEmpty }) ?? self.links.indices.first else {
+                return nil
+            }
+            let link = self.links[place]
             return BackupFile(
-                name: name, size: Int64(link[keyPath: part].upperBound), modified: link.modified,
-                tag: Self.tagPrefix + link.hash)
+                name: name, size: Int64(self.prefix(of: name, through: place).count + link[keyPath: part].upperBound),
+                modified: link.modified, tag: Self.tagPrefix + link.hash)
         }
+    }
+
+    /// What a file has before the bytes of its pieces: the line of ``FileParts``, if any of them is encoded.
+    private func prefix(of name: String, through place: Int) -> [UInt8] {
+        let links = self.links[...place]
+        guard name == self.segment, links.contains(where: { $0.decodedLogSize != nil }) else { return [] }
+        let parts = links.filter { !$0.log.isEmpty }
+        return FileParts(parts.map { .init(storedSize: $0.log.count, decodedSize: $0.decodedLogSize) }).line
     }
 
     /// Bytes of one of the files, as it is now or as it was before later pieces came; nil where they are not here.
     func read(_ file: BackupFile, at offset: Int64, count: Int) -> [UInt8]? {
         let isLog = file.name == self.segment
         guard let bytes = isLog ? self.bytes?.log : self.bytes?.times,
-            let link = self.links.last(where: { Self.tagPrefix + $0.hash == file.tag }),
-            file.size == Int64(isLog ? link.log.upperBound : link.times.upperBound)
+            let place = self.links.lastIndex(where: { Self.tagPrefix + $0.hash == file.tag })
         else { return nil }
+        let prefix = self.prefix(of: file.name, through: place)
+        let end = isLog ? self.links[place].log.upperBound : self.links[place].times.upperBound
+        guard file.size == Int64(prefix.count + end) else { return nil }
         guard offset >= 0, offset < file.size, count > 0 else { return [] }
-        return Array(bytes[Int(offset)..<Int(file.size)].prefix(count))
+        let first = prefix.dropFirst(Int(offset)).prefix(count)
+        return Array(first) + (bytes[max(0, Int(offset) - prefix.count)..<end].prefix(count - first.count))
     }
 }

@@ -1,22 +1,22 @@
 internal import Backups
 internal import Glibc
-internal import Platform
+package import Platform
 internal import Synchronization
 
 /// A disk on which a segment that a local directory has only in pieces can be read as a file, as it can in a bucket.
 ///
-/// Only buckets are written in pieces, but `rclone` or `aws s3 sync` copy them as they are. Without this, a restore from such a
-/// copy would miss the open segment, which has the newest writes.
-final class PiecedDisk: Disk {
+/// A directory has pieces if its backups are compressed or encrypted, or if it is a copy of a bucket. Without this, a restore
+/// from it would miss the open segment, which has the newest writes.
+package final class PiecedDisk: Disk {
     private let disk: any Disk
     /// By the path of an archive's directory. Each keeps the pieces that it has read.
     private let directories = Mutex<[String: PiecedFiles]>([:])
 
-    init(_ disk: any Disk) {
+    package init(_ disk: any Disk) {
         self.disk = disk
     }
 
-    func list(_ path: String) throws(DiskError) -> [String] {
+    package func list(_ path: String) throws(DiskError) -> [String] {
         let names = try self.disk.list(path)
         var all = Set(names)
         for folder in names where folder.hasSuffix(".wal\(ArchivePiece.folderSuffix)") {
@@ -28,22 +28,22 @@ final class PiecedDisk: Disk {
         return all.count == names.count ? names : all.sorted()
     }
 
-    func stat(_ path: String) throws(DiskError) -> FileInfo? {
+    package func stat(_ path: String) throws(DiskError) -> FileInfo? {
         if let info = try self.disk.stat(path) { return info }
         return try self.pieced(path).map { FileInfo(isDirectory: false, size: $0.file.size, modified: $0.file.modified) }
     }
 
-    func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         do throws(DiskError) { return try self.disk.open(path, mode) } catch {
             guard error.code == ENOENT, mode == .read, let (files, file) = try self.pieced(path) else { throw error }
             return PiecedFile(path: path, files: files, file: file)
         }
     }
 
-    func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
-    func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
-    func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
-    func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
+    package func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
+    package func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
+    package func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
+    package func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
 
     /// The segment or the time marks at a path, made of pieces; nil if there are none.
     private func pieced(_ path: String) throws(DiskError) -> (files: PiecedFiles, file: BackupFile)? {

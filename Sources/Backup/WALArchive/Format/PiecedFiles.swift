@@ -9,7 +9,12 @@ public struct PiecedSegment: Sendable {
     public var next: UInt64
     /// Hexadecimal SHA-256 of the last piece.
     public var head: String
+    /// The bytes of the segment, unless ``isEncoded``.
     public var log: [UInt8]
+    /// The size of the decoded segment.
+    public var logSize: Int
+    /// Whether any piece is compressed or encrypted.
+    public var isEncoded: Bool
     public var times: [UInt8]
     /// Empty while the segment is open.
     public var manifest: [UInt8]

@@ -6,8 +6,8 @@ extension ArchiveMirror {
     /// Makes the spool continue what the bucket has of this cluster's log. Called before the archiver opens it, and after an
     /// error that ``ArchiveError/isConflict``, with the archiver closed.
     ///
-    /// Where the bucket has more, the spool's archive is made anew from it. What only the spool has is moved aside, to a
-    /// directory beside it whose name ends with the time.
+    /// Where the bucket has more, the spool's archive is made anew from it, or is handed over; see ``ArchiveHandover``. What
+    /// only the spool has is moved aside, to a directory beside it whose name ends with the time.
     /// - Returns: What it did, for a person to read; nil where nothing was to be done.
     public func prepare(_ clusterID: UInt64, now: Timestamp) throws(ArchiveError) -> String? {
         try ArchiveError.wrapping {
@@ -36,7 +36,12 @@ extension ArchiveMirror {
             }
             if let newest, !here.contains(where: { $0.clusterID == clusterID && $0.base >= newest.base }) {
                 let archive = self.unseen(newest, now)
-                if try self.make(archive, try archive.look(now)) {
+                let found = try archive.look(now)
+                if !found.canBeRebuilt {
+                    let handover = try self.bucket.handOver(newest)
+                    try ArchivesElsewhere(root: self.spool.path, disk: self.disk).add(handover)
+                    said.append("the WAL archive in \(self.files.uri) continues in a new directory after entry \(handover.end)")
+                } else if try self.make(archive, found) {
                     said.append(try self.reveal(newest))
                     here.append(newest)
                     seen[newest] = archive
@@ -55,9 +60,9 @@ extension ArchiveMirror {
     /// - Returns: Whether that can be continued. Otherwise another archive begins.
     private func make(_ archive: SentArchive, _ found: SentArchive.Found) throws -> Bool {
         // An open segment alone says where the archive begins only if it is the first of all.
-        guard !found.hasGap, archive.closed != nil || found.open != nil && SegmentName(archive.segment)?.sequence == 0 else {
-            return false
-        }
+        guard !found.hasGap, found.canBeRebuilt,
+            archive.closed != nil || found.open != nil && SegmentName(archive.segment)?.sequence == 0
+        else { return false }
         do {
             try archive.write(found, to: self.hidden(archive.location))
             return true

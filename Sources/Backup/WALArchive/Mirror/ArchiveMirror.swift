@@ -1,8 +1,11 @@
 public import Backups
+public import Codecs
 internal import EtcdWire
 public import Platform
 
 /// Keeps the archives of a bucket like those of a spool: the directory in which a ``LogArchiver`` writes.
+///
+/// A directory whose backups are compressed or encrypted is written in the same way, and counts as a bucket here.
 ///
 /// Nothing can be appended to a file in a bucket, so an open segment grows there as numbered pieces. A closed one is the same
 /// files as in a directory. Owned by one thread; every call blocks, for as long as a network takes. After an error the same
@@ -19,6 +22,8 @@ public final class ArchiveMirror {
         public var removesPiecesAfter: Duration = .seconds(3600)
         /// How often it is looked whether the closed segments are still there. That costs a few requests.
         public var checks: Duration = .seconds(3600)
+        /// How the records of segments are stored. Time marks and manifests are always plain.
+        public var encoding = Encoding.plain
 
         public init() {}
     }
@@ -104,7 +109,7 @@ public final class ArchiveMirror {
     }
 
     /// The archives in the bucket.
-    var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk) }
+    var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk).readingPieces }
 
     // MARK: Sending
 

@@ -52,7 +52,7 @@ extension SentArchive {
         for file in missing {
             // A segment without time marks has no file of them.
             guard let bytes = try self.spool.read(file), !bytes.isEmpty else { continue }
-            try self.place(file, bytes)
+            if file == name { try self.place(segment: name, bytes) } else { try self.place(file, bytes) }
             names.insert(file)
             if self.sentAgain.last != name { self.sentAgain.append(name) }
         }

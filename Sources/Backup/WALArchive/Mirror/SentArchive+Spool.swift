@@ -18,6 +18,8 @@ extension SentArchive {
     private func continues(_ found: Found) throws -> Bool {
         if try self.fillsGap(found) { return true }
         guard !found.hasGap else { return false }
+        // A whole file would hide the pieces that follow. One that has only lost its manifest is closed in the spool.
+        if let whole = found.wholeOpen, try self.spool.read(ArchivedSegment.manifestName(of: whole)) == nil { return false }
         if let closed {
             guard try self.spool.read(ArchivedSegment.manifestName(of: closed.name)) == found.manifest else { return false }
             let next = try self.spool.segments().first { $0 > closed.name }
@@ -26,7 +28,9 @@ extension SentArchive {
         guard let open = found.open else { return true }
         let log = try self.spool.read(self.segment) ?? []
         let times = try self.spool.read(ArchivedSegment.timesName(of: self.segment)) ?? []
-        return log.starts(with: open.log) && times.starts(with: open.times)
+        // Time marks are exact to the nanosecond, so they identify the spool that encoded pieces were made of.
+        let hasRecords = open.isEncoded ? log.count >= open.logSize && open.manifest.isEmpty : log.starts(with: open.log)
+        return hasRecords && times.starts(with: open.times)
     }
 
     /// Whether the bucket has lost its newest closed segments, and they are here. Nothing is removed here before it has arrived

@@ -1,6 +1,8 @@
 internal import Backups
+internal import Codecs
 internal import Platform
 internal import WriteAheadLog
+internal import YAML
 
 /// One archive as a bucket has it, and the place where the next piece goes.
 ///
@@ -63,6 +65,13 @@ final class SentArchive {
         var open: PiecedSegment?
         /// Whether there are pieces of a later one: a closed segment before them is gone.
         var hasGap = false
+        /// Whether the newest closed segment is compressed or encrypted.
+        var isClosedEncoded = false
+        /// An open segment that is a whole file, because an archiver wrote it directly to a directory store.
+        var wholeOpen: String?
+
+        /// Whether a spool can be made of it without decoding anything, and continued in pieces.
+        var canBeRebuilt: Bool { !self.isClosedEncoded && self.open?.isEncoded != true && self.wholeOpen == nil }
     }
 
     /// Learns what the bucket has, and finishes the closing of a segment that another writer began.
@@ -75,6 +84,7 @@ final class SentArchive {
             found.manifest = try self.read(last)
             let closed = try ArchivedSegment(manifest: found.manifest, of: self.uri(last))
             self.follow(closed, found.manifest)
+            found.isClosedEncoded = names.contains(closed.name + ArchiveDirectory.storedSuffix)
             // Those that the archive began with may have gone; see `check`.
             let start = names.contains(ArchivedSegment.startName) ? try self.firstName() : ""
             let first = manifests.first { $0 >= start }.flatMap { ArchivedSegment.segment(ofManifest: $0) }
@@ -96,16 +106,18 @@ final class SentArchive {
             self.segment = segment
             self.next = open.next
             self.previous = open.head
-            self.log = Int64(open.log.count)
+            self.log = Int64(open.logSize)
             self.times = Int64(open.times.count)
-            guard !open.manifest.isEmpty else {
+            guard !open.manifest.isEmpty, let log = try self.records(ofClosed: open) else {
                 found.open = open
                 break
             }
-            try self.finish(open.log, open.times, open.manifest, now)
+            try self.finish(log, open.times, open.manifest, now)
             found.manifest = open.manifest
+            found.isClosedEncoded = !self.settings.encoding.isPlain
             pieces[segment] = nil
         }
+        found.wholeOpen = names.first { SegmentName($0) != nil && $0 > self.closed?.name ?? "" && pieces[$0] == nil }
         self.usedAt = now
         // How old they are is known by the store's own clock, of which the newest file tells the least.
         let newest = all.map(\.modified).max() ?? now
@@ -115,6 +127,13 @@ final class SentArchive {
             self.spent.append((files.map(\.name), now - (newest - since)))
         }
         return found
+    }
+
+    /// The bytes of the segment whose last piece has arrived; nil if its pieces are encoded, and the spool has another one.
+    private func records(ofClosed open: PiecedSegment) throws -> [UInt8]? {
+        guard open.isEncoded else { return open.log }
+        guard try self.spool.read(ArchivedSegment.manifestName(of: self.segment)) == open.manifest else { return nil }
+        return try self.spool.read(self.segment, 0..<Int64(open.logSize))
     }
 
     /// Reads again where the archive begins: old segments may have been removed.
@@ -196,6 +215,10 @@ final class SentArchive {
             piece.times = isAll ? marks : Array(lines[...(lines.lastIndex(of: UInt8(ascii: "\n")) ?? lines.endIndex - 1)])
             if isAll { piece.manifest = manifest }
         }
+        if !piece.log.isEmpty, !self.settings.encoding.isPlain {
+            piece.decodedLogSize = piece.log.count
+            piece.log = try self.settings.encoding.encode(piece.log)
+        }
         return piece.log.isEmpty && piece.times.isEmpty && piece.manifest.isEmpty ? nil : piece
     }
 
@@ -229,7 +252,10 @@ final class SentArchive {
             piece.logStart == self.log, piece.timesStart == self.times
         else { return false }
         let times = ArchivedSegment.timesName(of: self.segment)
-        return try self.spool.read(self.segment, self.log..<self.log + Int64(piece.log.count)) == piece.log
+        let log = try self.spool.read(self.segment, self.log..<self.log + Int64(piece.logSize))
+        // Encoded records cannot be compared. A piece of this writer that has the same time marks has the same records.
+        let isSame = piece.decodedLogSize == nil ? log == piece.log : log.count == piece.logSize && piece.writer == self.writer
+        return try isSame
             && self.spool.read(times, self.times..<self.times + Int64(piece.times.count)) == piece.times
             && (piece.manifest.isEmpty
                 || self.spool.read(ArchivedSegment.manifestName(of: self.segment)) == piece.manifest)
@@ -238,7 +264,7 @@ final class SentArchive {
     private func take(_ piece: ArchivePiece, _ bytes: [UInt8]) {
         self.next = self.next + 1
         self.previous = ArchiveDirectory.link(to: bytes)
-        self.log += Int64(piece.log.count)
+        self.log += Int64(piece.logSize)
         self.times += Int64(piece.times.count)
         self.isClosing = !piece.manifest.isEmpty
     }
@@ -247,7 +273,7 @@ final class SentArchive {
     private func finish(_ log: [UInt8], _ times: [UInt8], _ manifest: [UInt8], _ now: Timestamp) throws {
         let manifestName = ArchivedSegment.manifestName(of: self.segment)
         let closed = try ArchivedSegment(manifest: manifest, of: self.uri(manifestName))
-        try self.place(self.segment, log)
+        try self.place(segment: self.segment, log)
         if !times.isEmpty { try self.place(ArchivedSegment.timesName(of: self.segment), times) }
         if self.closed == nil, !closed.previous.isEmpty { try self.place(ArchivedSegment.startName, closed.start) }
         try self.place(manifestName, manifest)
@@ -266,15 +292,33 @@ final class SentArchive {
         self.begin("\(SegmentName(sequence: sequence + 1, index: closed.last.index + 1))")
     }
 
+    /// Writes a closed segment, and then its stored form if it is encoded.
+    func place(segment name: String, _ log: [UInt8]) throws {
+        var stored = try self.settings.encoding.encode(log)
+        do throws(BackupError) {
+            try self.files.put(self.folder + name, stored, if: .absent)
+        } catch {
+            guard error.code == .conflict else { throw error }
+            // Whoever closes a segment writes the same records, but no two encryptions of them are equal.
+            stored = try self.read(name)
+            guard ContentFormat(of: stored) != nil || stored == log else { throw self.unexpected(name) }
+        }
+        guard ContentFormat(of: stored) != nil else { return }
+        let record = SealedText.write(StoredForm(of: stored).fields)
+        try self.files.put(self.folder + name + ArchiveDirectory.storedSuffix, record, if: .always)
+    }
+
+    private func unexpected(_ name: String) -> ArchiveError {
+        ArchiveError("\(self.uri(name)): is not what the pieces of its segment hold; move it away")
+    }
+
     func place(_ name: String, _ bytes: [UInt8]) throws {
         do throws(BackupError) {
             try self.files.put(self.folder + name, bytes, if: .absent)
         } catch {
             guard error.code == .conflict else { throw error }
             // Whoever closes a segment writes the same.
-            guard try self.read(name) == bytes else {
-                throw ArchiveError("\(self.uri(name)): is not what the pieces of its segment hold; move it away")
-            }
+            guard try self.read(name) == bytes else { throw self.unexpected(name) }
         }
     }
 

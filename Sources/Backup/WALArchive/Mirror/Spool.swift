@@ -29,8 +29,8 @@ public struct Spooled: Sendable, Hashable {
     }
 }
 
-/// Notes in a spool which archives the bucket alone has, as hidden empty files. Another one that begins where one of them does
-/// would have its name.
+/// Notes in a spool which archives the bucket alone has, as hidden files. Another one that begins where one of them does would
+/// have its name. A file is empty, or has the last entry of an ``ArchiveHandover``.
 struct ArchivesElsewhere {
     /// The spool.
     let root: String
@@ -40,13 +40,34 @@ struct ArchivesElsewhere {
 
     func add(_ locations: [ArchiveLocation]) throws(DiskError) {
         let known = try self.all()
-        for location in locations where !known.contains(location) {
-            try self.disk.makeDirectory(self.root)
-            let file = try self.disk.open("\(self.root)/.\(location.name)\(Self.suffix)", .create)
-            try file.sync()
-            try file.close()
-            try self.disk.syncDirectory(self.root)
+        for location in locations where !known.contains(location) { try self.write([], for: location) }
+    }
+
+    /// Notes where the spool's next archive begins.
+    func add(_ handover: ArchiveHandover) throws(DiskError) {
+        try self.write(Array("\(handover.end)\n".utf8), for: handover.location)
+    }
+
+    private func write(_ bytes: [UInt8], for location: ArchiveLocation) throws(DiskError) {
+        try self.disk.makeDirectory(self.root)
+        let file = try self.disk.open(self.path(of: location), .create)
+        if !bytes.isEmpty { try file.write(bytes, at: 0) }
+        try file.sync()
+        try file.close()
+        try self.disk.syncDirectory(self.root)
+    }
+
+    private func path(of location: ArchiveLocation) -> String { "\(self.root)/.\(location.name)\(Self.suffix)" }
+
+    /// The handover of a cluster's newest archive that the store alone has; nil if it has none.
+    func handover(of clusterID: UInt64) throws(DiskError) -> ArchiveHandover? {
+        guard let location = try self.all().filter({ $0.clusterID == clusterID }).max(by: { $0.base < $1.base }) else {
+            return nil
         }
+        let file = try self.disk.open(self.path(of: location), .read)
+        defer { try? file.close() }
+        let line = try file.read(at: 0, count: 32).prefix { $0 != UInt8(ascii: "\n") }
+        return UInt64(String(decoding: line, as: UTF8.self)).map { ArchiveHandover(location: location, end: $0) }
     }
 
     func all() throws(DiskError) -> Set<ArchiveLocation> {

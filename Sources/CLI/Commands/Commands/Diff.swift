@@ -54,6 +54,8 @@ struct DiffCommand: ParsableCommand {
     @Flag(name: .long, help: "Print JSON.")
     var json = false
 
+    @OptionGroup var keyring: IdentityOptions
+
     func validate() throws {
         guard self.asWrites || !(self.undo || self.endedLeases) else {
             throw ValidationError("--undo and --ended-leases require --as-writes.")
@@ -61,7 +63,7 @@ struct DiffCommand: ParsableCommand {
     }
 
     func run() throws {
-        let disk = backupDisk()
+        let disk = try self.keyring.backupDisk()
         let scratch = "\(ProcessEnvironment.variable("TMPDIR") ?? "/tmp")/quorate-diff-\(getpid())"
         defer { try? Self.removeTree(scratch, disk) }
         try self.run(Output.standard(), scratch: scratch, disk: disk)

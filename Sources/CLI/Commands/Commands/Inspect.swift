@@ -45,6 +45,8 @@ struct InspectCommand: ParsableCommand {
     @Flag(name: .long, help: "Print JSON.")
     var json = false
 
+    @OptionGroup var keyring: IdentityOptions
+
     func validate() throws {
         guard self.prefixDepth > 0 else { throw ValidationError("--prefix-depth must be at least 1.") }
         guard self.entries || (self.key == nil && self.prefix == nil && self.index == nil) else {
@@ -54,7 +56,7 @@ struct InspectCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.run(Output.standard(), disk: backupDisk())
+        try self.run(Output.standard(), disk: try self.keyring.backupDisk())
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {

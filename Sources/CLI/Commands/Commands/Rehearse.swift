@@ -40,6 +40,8 @@ struct Rehearse: AsyncParsableCommand {
     @Flag(name: .long, help: "Print the report as JSON.")
     var json = false
 
+    @OptionGroup var keyring: IdentityOptions
+
     func validate() throws {
         if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version must be 3.4 or later, such as 3.5, not \"\(etcdVersion)\".")
@@ -54,7 +56,7 @@ struct Rehearse: AsyncParsableCommand {
             let rehearsal = Rehearsal(
                 store: command.store, cluster: command.sourceCluster, target: command.moment.target,
                 allowsDamagedLog: command.moment.allowDamagedLog,
-                engine: engine)
+                engine: engine, backups: try command.keyring.backupDisk())
             let report = try await rehearsal.run()
             let output = Output.standard()
             if command.json { output.print(report.node) } else { output.print(report.lines(style: output.terminal.style)) }

@@ -102,7 +102,7 @@ struct Restore: ControllerCommand {
         guard self.files.isGiven else {
             return try await RequestCancellation.onSignal { try await command.runWithController() }
         }
-        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
+        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: try self.files.keyring.backupDisk())
     }
 
     /// How long the command waits for the controller's proposal.

@@ -20,6 +20,8 @@ struct RestoreFileOptions: ParsableArguments {
             "The members of the new cluster. The default is NAME=http://localhost:2380.", valueName: "name=url,..."))
     var initialCluster: String?
 
+    @OptionGroup var keyring: IdentityOptions
+
     @Option(name: .long, help: ArgumentHelp("The new cluster's token. The default is etcd-cluster.", valueName: "token"))
     var initialClusterToken: String?
 
@@ -73,7 +75,7 @@ struct RestoreFileOptions: ParsableArguments {
         self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
             || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
             || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
-            || self.sourceVersion != nil || self.json
+            || self.sourceVersion != nil || self.json || !self.keyring.identity.isEmpty
     }
 
     func validate() throws {

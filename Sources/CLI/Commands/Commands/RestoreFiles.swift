@@ -45,6 +45,6 @@ struct RestoreFiles: ParsableCommand {
     }
 
     func run() throws {
-        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: backupDisk())
+        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: try self.files.keyring.backupDisk())
     }
 }

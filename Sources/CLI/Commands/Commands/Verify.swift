@@ -14,12 +14,14 @@ struct VerifyCommand: ParsableCommand {
 
             For a backup store, it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored.
 
+            Without --identity, only the stored bytes of the encrypted files in a store are checked.
+
             Exits with 0 if everything is intact, and with 1 if anything is damaged or unreadable.
 
             Examples:
               quorate verify backups/orders/orders-20261122T230000Z.snapshot
               quorate verify ./data/orders-1 --json
-              quorate verify s3://backups/default/orders
+              quorate verify s3://backups/default/orders --identity key.txt
             """)
 
     @Argument(
@@ -30,8 +32,10 @@ struct VerifyCommand: ParsableCommand {
     @Flag(name: .long, help: "Print the result as JSON.")
     var json = false
 
+    @OptionGroup var keyring: IdentityOptions
+
     func run() throws {
-        try self.run(Output.standard(), disk: backupDisk())
+        try self.run(Output.standard(), disk: try self.keyring.backupDisk())
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {
@@ -61,5 +65,6 @@ struct VerifyCommand: ParsableCommand {
             output.print(StoreVerificationView.lines(result, of: self.path, style: output.terminal.style))
         }
         if !result.problems.isEmpty { throw .quietly(.failed) }
+        if !self.keyring.identity.isEmpty, let first = result.unopened.first { throw CommandError(.failed, first) }
     }
 }

@@ -50,6 +50,11 @@ final class BackupStoreCache: BackupStores {
 
     func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
 
+    func secret(_ name: SecretName) throws(BackupError) -> [String: String] {
+        guard let read = Self.readSecret.withLock(\.self) else { throw .noKubernetes(name) }
+        return try read(name)
+    }
+
     fileprivate func client(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         if let files = self.state.withLock({ $0.files[place] }) { return files }
         var files = try self.open(place)

@@ -16,6 +16,8 @@ struct Rehearsal: Sendable {
     let target: RestoreTarget
     let allowsDamagedLog: Bool
     let engine: EngineChoice
+    /// Reads the store.
+    let backups: any Disk
 
     private static let member = "rehearsal-1"
     private static let token = "rehearsal"
@@ -84,7 +86,7 @@ struct Rehearsal: Sendable {
             startThread(named: "restore") {
                 let result = Result {
                     try Output.standard().run { progress throws(RecoveryError) in
-                        try Recovery.Restore.run(request, disk: backupDisk(), progress: progress)
+                        try Recovery.Restore.run(request, disk: self.backups, progress: progress)
                     }
                 }
                 continuation.resume(with: result)

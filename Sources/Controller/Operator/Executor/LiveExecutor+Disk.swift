@@ -38,5 +38,6 @@ extension LiveExecutor {
             runtime: runtime, connector: connector, store: { stores.open($0) },
             archives: archives, authorities: authorities, clock: clock, disk: disk, metrics: metrics,
             boundsStoreWaits: boundsStoreWaits)
+        self.buckets = buckets
     }
 }

@@ -84,6 +84,8 @@ extension LiveExecutor {
             preconditionFailure("\(action.name) was carried out before")
         case .deleteData:
             try await self.discardStagedData(places)
+            let disk = self.disk
+            try await blocking { if try disk.stat(places.privateSpool) != nil { try disk.removeTree(places.privateSpool) } }
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
             self.metrics.forget(places.cluster)
@@ -217,20 +219,20 @@ extension LiveExecutor {
         // The stream does not name its cluster: the status on the same connection does.
         let status = try await connection.status()
         try await store.requireSpace(for: status.dbSize)
-        let writer = try await store.begin(name)
+        let writer = try await store.begin(name, streaming: self.streaming(ofSnapshot: name, places))
         do {
             var labels = labels
             labels.clusterID = String(status.header.clusterID, radix: 16)
             labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
-            let count = ByteCount()
+            let batch = SnapshotBatch()
             try await connection.snapshot { chunk in
-                try await writer.write(chunk.blob)
-                let done = count.add(chunk.blob.count)
-                report(ActionProgress(phase: "streaming", done: done, total: status.dbSize))
+                if let full = batch.add(chunk.blob) { try await writer.write(full) }
+                report(ActionProgress(phase: "streaming", done: batch.total, total: status.dbSize))
             }
+            try await writer.write(batch.take())
             try Task.checkCancellation()
-            report(ActionProgress(phase: "verifying", done: count.add(0), total: count.add(0)))
+            report(ActionProgress(phase: "verifying", done: batch.total, total: batch.total))
             return try await writer.commit(labels)
         } catch {
             await writer.abandon()
@@ -292,6 +294,7 @@ extension RecoveryError.Code {
         case .damaged: "SnapshotDamaged"
         case .unreachable: "NotReachable"
         case .refused: "Refused"
+        case .needsIdentity: "IdentityMissing"
         case .disk: "DiskFailed"
         }
     }
@@ -307,11 +310,25 @@ func isStoreAway(_ error: any Error) -> Bool {
     }
 }
 
-/// Bytes received so far.
-private final class ByteCount: Sendable {
-    private let count = Atomic<Int64>(0)
+/// Collects the 32 KiB chunks of a snapshot stream, because each write to a store is a hop to another thread.
+private final class SnapshotBatch: Sendable {
+    private static let size = 1 << 20
 
-    func add(_ bytes: Int) -> Int64 {
-        self.count.add(Int64(bytes), ordering: .relaxed).newValue
+    private let state = Mutex<(bytes: [UInt8], total: Int64)>(([], 0))
+
+    /// Bytes received so far.
+    var total: Int64 { self.state.withLock { $0.total } }
+
+    /// Returns the batch once it is full.
+    func add(_ chunk: [UInt8]) -> [UInt8]? {
+        let isFull = self.state.withLock { state in
+            state.bytes.reserveCapacity(Self.size)
+            state.bytes += chunk
+            state.total += Int64(chunk.count)
+            return state.bytes.count >= Self.size
+        }
+        return isFull ? self.take() : nil
     }
+
+    func take() -> [UInt8] { self.state.withLock { exchange(&$0.bytes, with: []) } }
 }

@@ -11,13 +11,14 @@ extension LiveExecutor {
     /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     func resolve(_ question: TargetQuery, _ places: ClusterPaths, _ report: @escaping Report) async throws -> TargetResolution {
-        let (disk, name) = (self.disk(for: places), "\(self.clock.now().nanoseconds).db")
+        let (disk, name) = (self.backupDisk(for: places, progress: Self.decoding(report)), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
             let (database, built) = try await blocking {
                 try? staged.removeAbandonedWork()
                 let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
-                try staged.requireSpace(for: question.snapshots.last?.sizeBytes ?? 0)
+                // An encoded snapshot is decoded into a file of its own first.
+                try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
                 let (database, resolved) = try builder.build(question)
                 return (database.path, resolved)
             }
@@ -40,19 +41,11 @@ extension LiveExecutor {
         }
     }
 
-    /// A cluster with keys of its own reads all of its bucket with them, never with the controller's.
-    private func disk(for places: ClusterPaths) -> any Disk {
-        guard case .s3(let place) = places.backups, place.credentialsSecret != nil, let disk = self.disk as? BackupDisk else {
-            return self.disk
-        }
-        return disk.reading(bucketOf: place)
-    }
-
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
     func restore(
         _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths, _ report: @escaping Report
     ) async throws {
-        let disk = self.disk(for: places)
+        let disk = self.backupDisk(for: places, progress: Self.decoding(report))
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let data = try await blocking {
@@ -135,6 +128,10 @@ extension LiveExecutor {
         } catch let error as RecoveryError where error.code != .disk {
             throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
         }
+    }
+
+    private static func decoding(_ report: @escaping Report) -> DecodingDisk.Progress {
+        { report(ActionProgress(phase: RecoveryProgress.Step.decoding.rawValue, done: $1, total: $2)) }
     }
 
     private static func progress(_ report: @escaping Report) -> ProgressReport {

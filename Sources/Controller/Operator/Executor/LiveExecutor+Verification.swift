@@ -15,7 +15,7 @@ extension LiveExecutor {
         _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths
     ) async throws -> SnapshotVerification {
         let path = try SnapshotLocation.parse(manifest.uri).path
-        let (disk, clock, directory) = (self.disk, self.clock, places.cluster.dataDirectory)
+        let (disk, clock, directory) = (self.backupDisk(for: places), self.clock, places.cluster.dataDirectory)
         return try await blocking {
             giveWay()
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())
@@ -27,6 +27,8 @@ extension LiveExecutor {
                     proof.result = restored.isCompared ? .compared : .restored
                     proof.restoreMilliseconds = Int64(restored.duration / .milliseconds(1))
                 }
+            } catch  where error.code == .needsIdentity && places.identity == nil {
+                proof.result = .bytesChecked
             } catch {
                 proof.result = error.code == .damaged ? .damaged : .unknown
                 proof.message = error.description
@@ -49,12 +51,16 @@ extension LiveExecutor {
             var source = places.backupSource([manifest] + later, current: nil)
             source.archiveRoots = [places.archives]
             let scratch =
-                level == .restore ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
+                level == .restore && proof.result != .bytesChecked
+                ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
             defer { scratch?.remove() }
-            let (damaged, replay) = try StoreVerification.checkArchive(
+            let (damaged, replay, missingIdentity) = try StoreVerification.checkArchive(
                 after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk)
             proof.replayedRevision = replay?.revision
             proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
+            guard let missingIdentity else { return }
+            guard places.identity == nil else { throw missingIdentity }
+            proof.result = .bytesChecked
         } catch {
             proof.result = .unknown
             proof.message = "the snapshot is intact, but its WAL archive could not be verified: \(error)"
@@ -66,7 +72,7 @@ extension LiveExecutor {
         _ manifest: SnapshotManifest, _ path: String, in directory: String, _ disk: any Disk, _ clock: any WallClock
     ) throws(RecoveryError) -> SnapshotTrial.Restored {
         // The members need room there too.
-        let need = 2 * manifest.sizeBytes + 256 << 20
+        let need = (manifest.stored == nil ? 2 : 3) * manifest.sizeBytes + 256 << 20
         if let free = freeBytes(at: directory), free < need {
             throw RecoveryError(
                 .disk, directory, "verification needs \(need >> 20) MiB here, and \(free >> 20) MiB are free")

@@ -27,6 +27,8 @@ public struct LiveExecutor: ActionExecutor {
     let credentials = Credentials()
     let clock: any WallClock
     let disk: any Disk
+    /// Reads the Secrets with identities; nil where there are none.
+    var buckets: (any BackupStores)?
 
     /// How long one member may take to answer.
     static let probeTimeout: Duration = .seconds(1)
@@ -121,8 +123,8 @@ extension LiveObserver {
         let isLeader = member.place.name == leader
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
-        let bucket = places.backups.isInBucket ? places.backups : nil
-        let source = LogArchives.Source(
+        let bucket = places.isMirrored ? places.backups : nil
+        var source = LogArchives.Source(
             cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool, bucket: bucket,
             log: "\(member.place.dataDirectory)/member/wal", endpoints: running.map(\.place.clientURL),
             credentials: self.credentials[member.place.clientURL],
@@ -130,6 +132,7 @@ extension LiveObserver {
             maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil,
             writer: places.snapshotOwner.writer)
+        source.encoding = places.encoding
         return await self.archives.state(of: cluster.storeKey, following: source)
     }
 

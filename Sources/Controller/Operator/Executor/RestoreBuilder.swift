@@ -132,12 +132,13 @@ struct RestoreBuilder {
         let contents = SnapshotContents(
             revision: report.revision, compactRevision: report.compactRevision, raftIndex: report.index, raftTerm: report.term,
             keys: 0, rows: 0, members: [], isAuthEnabled: report.isAuthEnabled)
-        let isSnapshot = !isDirectory && SavedSnapshot.imageSize(ofFile: file?.size ?? 0) != nil
+        let size = try isDirectory ? file?.size ?? 0 : self.disk.decodedSize(of: path)
+        let isSnapshot = !isDirectory && SavedSnapshot.imageSize(ofFile: size) != nil
         let named = isDirectory && path.hasSuffix("/data") ? String(path.dropLast("/data".count)) : path
         let isPlace = try named != path && self.disk.stat("\(named)/place.json") != nil
         return SnapshotManifest(
             name: String((isPlace ? named : path).split(separator: "/").last ?? ""),
-            uri: SnapshotLocation(path: isPlace ? named : path).uri, labels: labels, sizeBytes: file?.size ?? 0,
+            uri: SnapshotLocation(path: isPlace ? named : path).uri, labels: labels, sizeBytes: size,
             sha256: isSnapshot ? try SavedSnapshot.verify(path, self.disk).sha256 : "", contents: contents, previous: "")
     }
 
@@ -163,7 +164,7 @@ struct RestoreBuilder {
 }
 
 extension ClusterPaths {
-    /// Where the cluster's WAL archives are read. Where the store is a bucket, this host has the newest entries.
+    /// Where the cluster's WAL archives are read. If there is a spool, it has the newest entries.
     var archiveRoots: [String] { self.spool == self.archives ? [self.archives] : [self.archives, self.spool] }
 
     /// Snapshots with the archives of their clusters. A store may be shared, so other archives are not read.

@@ -46,7 +46,9 @@ private struct UnavailableSnapshotStore: SnapshotStore {
     let error: BackupError
 
     func list() async throws(BackupError) -> SnapshotListing { throw self.error }
-    func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter { throw self.error }
+    func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {
+        throw self.error
+    }
     func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void
     ) async throws(BackupError) { throw self.error }

@@ -4,6 +4,7 @@ internal import Planning
 public import Platform
 internal import Recovery
 public import Resources
+internal import Runtimes
 
 extension ClusterPlans {
     /// What there is to restore a cluster from. Nothing is changed.
@@ -14,7 +15,10 @@ extension ClusterPlans {
         guard let snapshots = input.observed.snapshots?.snapshots, !snapshots.isEmpty else {
             return BackupAccount.report(input)
         }
-        let source = ClusterPaths(input.cluster).backupSource(snapshots, current: cluster.status.clusterID)
+        let places = ClusterPaths(input.cluster)
+        let source = places.backupSource(snapshots, current: cluster.status.clusterID)
+        // Segments that do not match their manifests are read, which a listing does without identities.
+        let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
             return (segments: reader.contents.segments, failures: reader.unreadableRoots)
@@ -25,6 +29,28 @@ extension ClusterPlans {
         report.notes += found.failures.map {
             "a WAL archive cannot be read, so only other copies of the WAL are counted: \($0.message)"
         }
+        report.notes += Self.encryptionNotes(
+            found.segments.filter { $0.directory.hasPrefix(places.archives) }, snapshots, places)
         return report
+    }
+
+    /// Says which keys the WAL archive needs, and what a restore would lack.
+    private static func encryptionNotes(
+        _ segments: [SegmentSummary], _ snapshots: [SnapshotManifest], _ places: ClusterPaths
+    ) -> [String] {
+        var notes: [String] = []
+        let counts = Dictionary(segments.map { ($0.recipientIDs.joined(separator: ","), 1) }, uniquingKeysWith: +)
+        let isArchiveEncrypted = counts.keys.contains { !$0.isEmpty }
+        if isArchiveEncrypted {
+            let parts = counts.sorted { $0.key > $1.key }.map {
+                "\($1) \($0.isEmpty ? "not encrypted" : "encrypted for \($0)")"
+            }
+            notes.append("segments of the WAL archive: \(parts.joined(separator: "; "))")
+        }
+        if places.identity == nil, isArchiveEncrypted || snapshots.contains(where: { $0.stored?.recipientIDs.isEmpty == false })
+        {
+            notes.append("to restore encrypted backups, first set spec.backup.encryption.identityFile or identitySecret")
+        }
+        return notes
     }
 }

@@ -144,7 +144,7 @@ private struct UndeleteWork: Sendable {
         question.takesEndedLeases = self.order.takesEndedLeases
         question.deletedUntil = self.order.deletedUntil
         question.source = self.order.from ?? ""
-        let (asked, disk) = (question, self.disk)
+        let (asked, disk) = (question, self.executor.backupDisk(for: self.places))
         let pace = Pace(self.executor.clock)
         let progress: @Sendable (RecoveryProgress) -> Void = { progress in
             if pace.isDue { self.tell([.progress(progress.step.rawValue, done: progress.done, total: progress.total)]) }

@@ -40,6 +40,8 @@ extension BackupRow: Fielded {
         list.field("keptUntil", &self.keptUntil, .timestamp, "")
         list.field("removedNext", &self.isRemovedNext, .bool, "")
         list.field("verifiedAt", &self.verifiedAt, .timestamp, "")
+        list.field("storedBytes", &self.storedBytes, .integer, "")
+        list.field("recipientIDs", &self.recipientIDs, .list(of: .text), "", isOmitted: self.recipientIDs.isEmpty)
     }
 }
 

@@ -253,6 +253,8 @@ extension BackupSpec: Fielded {
         list.field(
             "verification", &self.verification, .object, "Enables scheduled verification of snapshots, by restoring them.")
         list.field("retention", &self.retention, .object, "Which snapshots are kept. The last intact one is always kept.")
+        list.field("compression", &self.compression, .choice, "Compresses new snapshots and WAL segments. Off if omitted.")
+        list.field("encryption", &self.encryption, .object, "Encrypts new snapshots and WAL segments with age.")
         let isScheduled = self.schedule != nil || self.verification != nil
         list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)
     }

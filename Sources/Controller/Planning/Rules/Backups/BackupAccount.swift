@@ -221,5 +221,7 @@ extension BackupRow {
         self.init(
             name: manifest.name, takenAt: manifest.labels.takenAt, revision: manifest.contents.revision,
             sizeBytes: manifest.sizeBytes, uri: manifest.uri, clusterID: manifest.labels.clusterID)
+        self.storedBytes = manifest.stored?.sizeBytes
+        self.recipientIDs = manifest.stored?.recipientIDs ?? []
     }
 }

@@ -10,8 +10,9 @@ extension BackupCatalog {
         var segments = observed.archives.segments
         if let archive = observed.archive, archive.clusterID == status.clusterID {
             // With a bucket, the observation is of what the bucket has.
+            let isInBucket = archive.spool != nil && observed.snapshots?.snapshots.last?.uri.hasPrefix("file:") != true
             let own = segments.filter {
-                $0.clusterID == archive.clusterID && (archive.spool == nil || SnapshotLocation.isInBucket($0.directory))
+                $0.clusterID == archive.clusterID && (!isInBucket || SnapshotLocation.isInBucket($0.directory))
             }
             segments += archive.summary(after: own).map { [$0] } ?? []
         }

@@ -1,0 +1,249 @@
+public import Codecs
+internal import Glibc
+public import Platform
+internal import Synchronization
+
+/// The identities that decrypt backups, read only once an encrypted file is met.
+public struct Keyring: Sendable {
+    let read: @Sendable () throws(CodecError) -> [AgeIdentity]
+    /// How the user supplies an identity here; it follows the error about a file that none opens.
+    let remedy: String
+
+    public init(remedy: String, read: @escaping @Sendable () throws(CodecError) -> [AgeIdentity] = { [] }) {
+        self.remedy = remedy
+        self.read = read
+    }
+}
+
+/// A disk on which a compressed or encrypted file reads as its content: age, zstd, gzip, or a zip archive of one file.
+///
+/// A file is recognized by its first bytes, whatever its name, and decoded whole into a scratch file without a name when it is
+/// opened. So nothing is read of a file that fails its checks. `stat` reports the stored size, and the open file the decoded
+/// one. One disk serves one command or job: it keeps the last snapshot and the last WAL segment until it is released.
+public struct DecodingDisk: Disk {
+    /// Receives the path of a file that is being decoded, and how many of its stored bytes are done.
+    public typealias Progress = @Sendable (_ path: String, _ done: Int64, _ total: Int64) -> Void
+
+    /// The largest decoded file, in bytes. etcd advises against databases above 8 GiB.
+    static let maxSize: Int64 = 128 << 30
+
+    fileprivate var disk: any Disk
+    private let keyring: Keyring
+    private let scratch: String
+    private let progress: Progress?
+    private let cache = Cache()
+
+    /// - Parameter scratch: A directory of `disk`, made when it is needed, with room for a decoded snapshot.
+    public init(_ disk: any Disk, keyring: Keyring, scratch: String, progress: Progress? = nil) {
+        self.disk = disk
+        self.keyring = keyring
+        self.scratch = scratch
+        self.progress = progress
+    }
+
+    /// The same decoder for the files of another disk.
+    package func over(_ disk: any Disk) -> DecodingDisk {
+        var copy = self
+        copy.disk = disk
+        return copy
+    }
+
+    /// - Throws: `ENOKEY` if no identity opens the file, and `EBADMSG` if it is damaged.
+    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        let file = try self.disk.open(path, mode)
+        guard mode == .read else { return file }
+        var isPlain = false
+        defer { if !isPlain { try? file.close() } }
+        let prefix = try file.read(at: 0, count: 256)
+        isPlain = ContentFormat(of: prefix) == nil && !prefix.starts(with: FileParts.magic)
+        if isPlain { return file }
+        let key = DecodedContent.Key(path: path, size: try file.size(), prefix: prefix)
+        // A restore alternates between its snapshot and segments, so a segment must not displace the snapshot.
+        let isSegment = path.hasSuffix(".wal")
+        let content = try self.cache.contents.withLock { contents throws(DiskError) in
+            if let content = contents[isSegment], content.key == key { return content }
+            contents[isSegment] = nil
+            let content = try self.decode(file, key)
+            contents[isSegment] = content
+            return content
+        }
+        return DecodedFile(content)
+    }
+
+    private func decode(_ file: any DiskFile, _ key: DecodedContent.Key) throws(DiskError) -> DecodedContent {
+        let identities = { [cache = self.cache, read = self.keyring.read] () throws(CodecError) in
+            try cache.identities.withLock { known throws(CodecError) in
+                if known == nil { known = try read() }
+                return known ?? []
+            }
+        }
+        var output = Output(self, key)
+        if let parts = try FileParts(of: file) {
+            for (range, isEncoded) in parts.ranges {
+                try output.add(range, of: file, isEncoded ? ContentDecoder(identities: identities) : IdentityDecoder())
+            }
+        } else if ContentFormat(of: key.prefix) == .zip {
+            let entry: ZipEntry
+            do { entry = try ZipEntry(onlyIn: file) } catch {
+                switch error {
+                case .disk(let error): throw error
+                case .format(let error): throw self.error(error, key.path)
+                }
+            }
+            try output.add(entry.range, of: file, entry.decoder())
+        } else {
+            try output.add(0..<key.size, of: file, ContentDecoder(identities: identities))
+        }
+        return try output.content()
+    }
+
+    private func error(_ error: CodecError, _ path: String) -> DiskError {
+        error.code == .damaged
+            ? DiskError(operation: "decode", path: path, code: EBADMSG, reason: error.message)
+            : DiskError(operation: "decrypt", path: path, code: ENOKEY, reason: "\(error.message); \(self.keyring.remedy)")
+    }
+
+    /// The scratch file of one decoding. It is made with the first bytes, so a missing identity changes nothing on the disk.
+    private struct Output {
+        private let owner: DecodingDisk
+        private let key: DecodedContent.Key
+        private var made: DecodedContent?
+        private var size: Int64 = 0
+
+        init(_ owner: DecodingDisk, _ key: DecodedContent.Key) {
+            self.owner = owner
+            self.key = key
+        }
+
+        mutating func add(_ range: Range<Int64>, of file: any DiskFile, _ decoder: any StreamDecoder) throws(DiskError) {
+            var (offset, isAtEnd) = (range.lowerBound, false)
+            while !isAtEnd {
+                let bytes = try file.read(at: offset, count: Int(min(range.upperBound - offset, 1 << 20)))
+                offset += Int64(bytes.count)
+                isAtEnd = bytes.isEmpty || offset == range.upperBound
+                decoder.append(bytes)
+                while let decoded = try self.next(of: decoder, isAtEnd) { try self.write(decoded) }
+                self.owner.progress?(self.key.path, offset, self.key.size)
+            }
+        }
+
+        private func next(of decoder: any StreamDecoder, _ isAtEnd: Bool) throws(DiskError) -> [UInt8]? {
+            do { return try decoder.next(isAtEnd: isAtEnd) } catch { throw self.owner.error(error, self.key.path) }
+        }
+
+        private mutating func write(_ bytes: [UInt8]) throws(DiskError) {
+            guard self.size + Int64(bytes.count) <= DecodingDisk.maxSize else {
+                throw DiskError(
+                    operation: "decode", path: self.key.path, code: EFBIG,
+                    reason: "it expands to more than \(DecodingDisk.maxSize >> 30) GiB")
+            }
+            do { try self.content().file.write(bytes, at: self.size) } catch {
+                throw DiskError(
+                    operation: "decode", path: self.key.path, code: error.code,
+                    reason: "its content cannot be stored in \(self.owner.scratch): \(error.reason)")
+            }
+            self.size += Int64(bytes.count)
+        }
+
+        mutating func content() throws(DiskError) -> DecodedContent {
+            if let made { return made }
+            let made = DecodedContent(self.key, try self.owner.disk.unnamedFile(in: self.owner.scratch))
+            self.made = made
+            return made
+        }
+    }
+
+    private final class Cache: Sendable {
+        let identities = Mutex<[AgeIdentity]?>(nil)
+        /// By whether it is a WAL segment.
+        let contents = Mutex<[Bool: DecodedContent]>([:])
+    }
+
+    public func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
+    public func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
+    public func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
+    public func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
+    public func list(_ path: String) throws(DiskError) -> [String] { try self.disk.list(path) }
+    public func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.disk.stat(path) }
+    public func link(_ path: String, to target: String) throws(DiskError) { try self.disk.link(path, to: target) }
+}
+
+extension Disk {
+    /// The disk on which files read as they are stored.
+    package var stored: any Disk { (self as? DecodingDisk)?.disk ?? self }
+
+    /// The size of a file's content, which on a ``DecodingDisk`` differs from what `stat` reports.
+    package func decodedSize(of path: String) throws(DiskError) -> Int64 {
+        let file = try self.open(path, .read)
+        defer { try? file.close() }
+        return try file.size()
+    }
+
+    /// Makes a file and removes its name, so that its space is freed when it is closed, or the process dies.
+    package func unnamedFile(in directory: String) throws(DiskError) -> any DiskFile {
+        if try self.stat(directory) == nil { try self.makeDirectory(directory) }
+        var number = 0
+        while true {
+            let path = "\(directory)/.quorate-fetched-\(number)"
+            do throws(DiskError) {
+                let file = try self.open(path, .createNew)
+                try self.remove(path)
+                return file
+            } catch {
+                // Another process is about to remove that name, or died just before it could.
+                guard error.code == EEXIST, number < 1000 else { throw error }
+                number += 1
+            }
+        }
+    }
+}
+
+extension DiskError {
+    /// Whether a ``DecodingDisk`` has no identity for the file.
+    package var needsIdentity: Bool { self.code == ENOKEY }
+    /// Whether the file fails the checks of its compression or encryption.
+    package var isUndecodable: Bool { self.code == EBADMSG }
+}
+
+/// The decoded bytes of one file, shared by all who have it open.
+private final class DecodedContent: Sendable {
+    /// Identifies the stored file. Backups are never rewritten in place, and an open segment only grows.
+    struct Key: Equatable {
+        var path: String
+        var size: Int64
+        var prefix: [UInt8]
+    }
+
+    let key: Key
+    let file: any DiskFile
+
+    init(_ key: Key, _ file: any DiskFile) {
+        self.key = key
+        self.file = file
+    }
+
+    deinit {
+        try? self.file.close()
+    }
+}
+
+private final class DecodedFile: DiskFile {
+    private let content: DecodedContent
+
+    init(_ content: DecodedContent) {
+        self.content = content
+    }
+
+    var path: String { self.content.key.path }
+
+    func size() throws(DiskError) -> Int64 { try self.content.file.size() }
+    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+        try self.content.file.read(at: offset, count: count)
+    }
+    func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) { throw DiskError("write", self.path, EROFS) }
+    func truncate(to size: Int64) throws(DiskError) { throw DiskError("ftruncate", self.path, EROFS) }
+    func allocate(to size: Int64) throws(DiskError) { throw DiskError("fallocate", self.path, EROFS) }
+    func sync() throws(DiskError) { throw DiskError("fdatasync", self.path, EROFS) }
+    func tryLock() throws(DiskError) -> Bool { throw DiskError("lock", self.path, EROFS) }
+    func close() {}
+}

@@ -1,0 +1,77 @@
+public import Platform
+
+/// A public X25519 key of age, written `age1…`. It can only encrypt.
+public struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
+    let key: [UInt8]
+
+    /// Nil if the text is not such a key, or its checksum is wrong.
+    public init?(_ text: String) {
+        guard let key = Bech32.decodeKey(text, prefix: "age") else { return nil }
+        self.key = key
+    }
+
+    init(key: [UInt8]) {
+        self.key = key
+    }
+
+    public var description: String { Bech32.encode(self.key, prefix: "age") }
+
+    /// The first 16 characters: enough to tell keys apart, and not enough to encrypt to this one.
+    public var id: String { String(self.description.prefix(16)) }
+}
+
+/// A private X25519 key of age, written `AGE-SECRET-KEY-1…`. Printing it shows only its recipient.
+public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable {
+    /// The largest identity file, in bytes.
+    private static let maxFileSize = 1 << 20
+
+    let key: [UInt8]
+    public let recipient: AgeRecipient
+
+    init(key: [UInt8]) throws(CodecError) {
+        self.key = key
+        self.recipient = AgeRecipient(key: try AgePrimitives.publicKey(of: key))
+    }
+
+    /// Reads an identity file. Blocks.
+    public static func all(inFile path: String, on disk: any Disk) throws(CodecError) -> [AgeIdentity] {
+        let bytes: [UInt8]
+        do throws(DiskError) {
+            let file = try disk.open(path, .read)
+            defer { try? file.close() }
+            bytes = try file.read(at: 0, count: self.maxFileSize + 1)
+        } catch {
+            throw CodecError(.invalidKey, "the identity file \(path) cannot be read: \(error.reason)")
+        }
+        return try self.all(in: bytes, from: path)
+    }
+
+    /// Reads a file as `age-keygen` writes it: one identity on each line, and comments after `#`.
+    /// - Parameter source: Where the file is from, for errors.
+    public static func all(in file: [UInt8], from source: String) throws(CodecError) -> [AgeIdentity] {
+        func invalid(_ what: String) -> CodecError { CodecError(.invalidKey, "\(source) \(what)") }
+        guard file.count <= self.maxFileSize else { throw invalid("is too large to be an identity file") }
+        if ContentFormat(of: file) == .age || file.starts(with: "-----BEGIN AGE".utf8) {
+            throw invalid("is protected by a passphrase; decrypt it first with age -d")
+        }
+        guard !file.contains(0) else { throw invalid("is not UTF-8 text; save it as UTF-8") }
+        let text = file.dropFirst(file.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        var identities: [AgeIdentity] = []
+        for (index, raw) in String(decoding: text, as: UTF8.self).split(
+            omittingEmptySubsequences: false, whereSeparator: \.isNewline
+        ).enumerated() {
+            let line = String(raw.prefix { $0 != "#" }.filter { !$0.isWhitespace })
+            if line.isEmpty { continue }
+            guard let key = Bech32.decodeKey(line.lowercased(), prefix: "age-secret-key-") else {
+                let what = AgeRecipient(line) == nil ? "something else" : "a public key"
+                throw invalid("must hold identities (AGE-SECRET-KEY-1…), but line \(index + 1) is \(what)")
+            }
+            identities.append(try AgeIdentity(key: key))
+        }
+        guard !identities.isEmpty else { throw invalid("holds no identity (AGE-SECRET-KEY-1…)") }
+        return identities
+    }
+
+    public var description: String { "the identity of \(self.recipient.id)" }
+    public var customMirror: Mirror { Mirror(self, children: ["recipient": self.recipient]) }
+}

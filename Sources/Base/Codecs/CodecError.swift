@@ -1,0 +1,21 @@
+/// Why a file could not be compressed, encrypted or decoded. No message quotes a private key or decoded content.
+public struct CodecError: Error, Hashable, CustomStringConvertible {
+    public enum Code: Sendable, Hashable {
+        /// The bytes are truncated, changed, or in an unsupported variant of their format.
+        case damaged
+        /// The file is encrypted, and none of the identities opens it.
+        case needsIdentity
+        /// A recipient or an identity is not valid.
+        case invalidKey
+    }
+
+    public var code: Code
+    public var message: String
+
+    public init(_ code: Code, _ message: String) {
+        self.code = code
+        self.message = message
+    }
+
+    public var description: String { self.message }
+}

@@ -1,0 +1,106 @@
+/// Decodes a stream in constant memory, however much it expands. The caller alternates between ``append(_:)`` and calling
+/// ``next(isAtEnd:)`` until that returns nil.
+public protocol StreamDecoder: AnyObject {
+    func append(_ bytes: [UInt8])
+    /// Returns the next decoded bytes, or nil if more input is needed.
+    /// - Parameter isAtEnd: Whether all input was appended. Nil then means that the stream is complete.
+    func next(isAtEnd: Bool) throws(CodecError) -> [UInt8]?
+}
+
+/// A compression or encryption format, recognized by the first bytes of a file.
+public enum ContentFormat: Sendable, Hashable, CaseIterable {
+    case age, zstd, gzip, zip
+
+    /// How many bytes are needed to recognize any format.
+    public static let prefixSize = 32
+
+    /// Nil for anything else, which includes all of etcd's own files.
+    public init?(of prefix: some Collection<UInt8>) {
+        guard let format = Self.allCases.first(where: { prefix.starts(with: $0.magic) }) else { return nil }
+        self = format
+    }
+
+    private var magic: [UInt8] {
+        switch self {
+        case .age: Array("age-encryption.org/".utf8)
+        case .zstd: [0x28, 0xB5, 0x2F, 0xFD]
+        case .gzip: [0x1F, 0x8B, 0x08]
+        case .zip: [0x50, 0x4B, 0x03, 0x04]
+        }
+    }
+}
+
+/// Decodes whatever a stream turns out to be: age around zstd or gzip, one of them alone, or plain bytes. A zip archive is not
+/// a stream; see ``ZipEntry``.
+public final class ContentDecoder: StreamDecoder {
+    /// Called only for an encrypted stream, so that a missing identity file does not stop a plain one.
+    public typealias Identities = () throws(CodecError) -> [AgeIdentity]
+
+    /// Nil inside an encrypted stream, where only compression is recognized.
+    private let identities: Identities?
+    private var prefix: [UInt8] = []
+    private var outer: (any StreamDecoder)?
+    /// Decodes what `outer` has decrypted.
+    private var inner: ContentDecoder?
+
+    public init(identities: Identities?) {
+        self.identities = identities
+    }
+
+    public func append(_ bytes: [UInt8]) {
+        if let outer { outer.append(bytes) } else { self.prefix += bytes }
+    }
+
+    public func next(isAtEnd: Bool) throws(CodecError) -> [UInt8]? {
+        if self.outer == nil, isAtEnd || self.prefix.count >= ContentFormat.prefixSize { self.recognize() }
+        guard let outer else { return nil }
+        guard let inner else { return try outer.next(isAtEnd: isAtEnd) }
+        while true {
+            if let bytes = try inner.next(isAtEnd: false) { return bytes }
+            guard let decrypted = try outer.next(isAtEnd: isAtEnd) else { return try inner.next(isAtEnd: isAtEnd) }
+            inner.append(decrypted)
+        }
+    }
+
+    private func recognize() {
+        switch (ContentFormat(of: self.prefix), self.identities) {
+        case (.age, let identities?):
+            self.outer = AgeDecoder(identities: identities)
+            self.inner = ContentDecoder(identities: nil)
+        case (.zstd, _): self.outer = ZstdDecoder()
+        case (.gzip, _): self.outer = Inflater(isGzip: true)
+        default: self.outer = IdentityDecoder()
+        }
+        self.outer?.append(self.prefix)
+        self.prefix = []
+    }
+}
+
+/// Passes bytes on unchanged.
+public final class IdentityDecoder: StreamDecoder {
+    private var input: [UInt8] = []
+
+    public init() {}
+
+    public func append(_ bytes: [UInt8]) { self.input += bytes }
+
+    public func next(isAtEnd: Bool) -> [UInt8]? {
+        defer { self.input = [] }
+        return self.input.isEmpty ? nil : self.input
+    }
+}
+
+/// Input that a decoder has not consumed yet.
+struct InputBuffer {
+    private var bytes: [UInt8] = []
+    private var start = 0
+
+    var unread: ArraySlice<UInt8> { self.bytes[self.start...] }
+
+    mutating func append(_ more: [UInt8]) {
+        self.bytes = self.unread.isEmpty ? more : self.unread + more
+        self.start = 0
+    }
+
+    mutating func consume(_ count: Int) { self.start += count }
+}

@@ -1,0 +1,49 @@
+internal import ArgumentParser
+internal import Backups
+internal import Codecs
+internal import Domain
+internal import Glibc
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import Synchronization
+internal import WALArchive
+
+/// The flags of commands that read backups without a controller.
+struct IdentityOptions: ParsableArguments {
+    @Option(
+        name: .long,
+        help: ArgumentHelp("A file with age private keys, for encrypted backups. Can be repeated.", valueName: "file"),
+        completion: .file())
+    var identity: [String] = []
+
+    /// This host's disk, with the buckets that the environment describes, on which compressed and encrypted files read as
+    /// their content. Downloads and decoded files are kept in `TMPDIR`, or in `/var/tmp` because `/tmp` may be memory.
+    func backupDisk() throws(CommandError) -> any Disk {
+        let (disk, scratch) = (RealDisk(), ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
+        let identities: [AgeIdentity]
+        do {
+            identities = try self.identity.map { path throws(CodecError) in try AgeIdentity.all(inFile: path, on: disk) }
+                .flatMap(\.self)
+        } catch {
+            throw CommandError(.failed, "--identity: \(error)")
+        }
+        let stores = BackupDisk(disk, stores: BackupStoreCache.shared, scratch: scratch, keeps: nil)
+        let meter = isatty(STDERR_FILENO) == 1 ? DecodingMeter() : nil
+        return DecodingDisk(
+            PiecedDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
+            scratch: scratch
+        ) { meter?.show($0, done: $1, total: $2) }
+    }
+}
+
+/// Shows on the terminal how far a large file is decoded.
+private final class DecodingMeter: Sendable {
+    private let meter = Mutex(ProgressMeter { Terminal.draw($0, to: STDERR_FILENO) })
+
+    func show(_ path: String, done: Int64, total: Int64) {
+        self.meter.withLock { meter in
+            if done < total { meter.show(RecoveryProgress(.decoding, path, done: done, total: total)) } else { meter.clear() }
+        }
+    }
+}
