@@ -76,6 +76,11 @@ spec:
       #   addressing: Path
       #   caFile: ./certs/s3-ca.crt
       #   credentialsFile: ./s3-credentials      # on Kubernetes: credentialsSecret: {name: fullest-s3}
+    compression: zstd
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
+      identityFile: ./backup-identity.txt    # on Kubernetes: identitySecret: {name: fullest-identity, key: identity}
     sharedWith: [staging]            # on Kubernetes, other namespaces that may restore these backups
     # The UID of a lost cluster of this name. Lets this cluster start empty although the store has that cluster's backups.
     supersedes: 7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77

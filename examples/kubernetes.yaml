@@ -17,6 +17,11 @@ spec:
         bucket: etcd-backups
         endpoint: https://s3.example.com
         credentialsSecret: {name: orders-s3}     # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; default: the operator's credentials
+    compression: zstd
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
+      identitySecret: {name: orders-backup-identity}    # key `identity`; only restores and verification need it
     sharedWith: [shop-staging]       # other namespaces that may restore these backups
     schedule: "*/30 * * * *"
   runtime:

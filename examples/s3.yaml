@@ -18,6 +18,11 @@ spec:
         caFile: ./certs/s3-ca.crt                # default: the system's CAs
         serverSideEncryption: aws:kms            # or AES256; default: the bucket's setting
         kmsKeyId: alias/etcd-backups             # default: the account's key for S3
+    compression: zstd
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
+      identityFile: ./backup-identity.txt        # only restores and verification need it
     schedule: "*/30 * * * *"
     # Archive the WAL continuously, for point-in-time recovery.
     archive: {}

@@ -1356,6 +1356,40 @@ spec:
                         description: Keep the newest snapshot of this many years. Years without a snapshot do not count.
                         default: 0
                     description: Which snapshots are kept. The last intact one is always kept.
+                  compression:
+                    type: string
+                    enum:
+                    - zstd
+                    description: Compresses new snapshots and WAL segments. Off if omitted.
+                  encryption:
+                    type: object
+                    required:
+                    - recipients
+                    properties:
+                      recipients:
+                        type: array
+                        items:
+                          type: string
+                          pattern: "^age1[02-9ac-hj-np-z]{58}$"
+                        description: The age public keys to encrypt new backups for. Existing backups keep their recipients.
+                      identityFile:
+                        type: string
+                        minLength: 1
+                        description: "A file on the controller's host with age private keys. Only restores and verification need it."
+                      identitySecret:
+                        type: object
+                        required:
+                        - name
+                        properties:
+                          name:
+                            type: string
+                            description: The name of the Secret.
+                          key:
+                            type: string
+                            description: The key in the Secret that holds the identities.
+                            default: identity
+                        description: "On Kubernetes, instead of a file: a Secret in the cluster's namespace."
+                    description: Encrypts new snapshots and WAL segments with age.
                 description: The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.
               maintenance:
                 type: object

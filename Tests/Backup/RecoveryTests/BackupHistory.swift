@@ -1,5 +1,6 @@
 import Backups
 import Bolt
+import Codecs
 import Digests
 import Domain
 import EtcdWire
@@ -23,6 +24,9 @@ final class BackupHistory {
         var keys: [[UInt8]: [UInt8]]
     }
 
+    /// Every value contains this.
+    static let marker = "written-value-"
+
     private(set) var points: [Point] = []
     /// What retention promised each time that it ran, and did not keep.
     private(set) var brokenPromises: [String] = []
@@ -34,8 +38,13 @@ final class BackupHistory {
     private let files: any BackupFiles
     private let reader: any Disk
     private let path: String
-    private let archiver: LogArchiver
-    private let mirror: ArchiveMirror?
+    private var archiver: LogArchiver
+    private var mirror: ArchiveMirror?
+    /// Those that the spec changes between; empty for a history without such changes.
+    private let encodings: [Encoding]
+    private let identities: [AgeIdentity]
+    private var encoding = Encoding.plain
+    private var spool = "/spool"
     private var member: Member?
     private var memberID: UInt64 = 7
     private var snapshotCount = 0
@@ -62,7 +71,9 @@ final class BackupHistory {
         }
     }
 
-    init(seed: UInt64, isBucket: Bool) async throws {
+    init(seed: UInt64, isBucket: Bool, encodings: [Encoding] = [], identities: [AgeIdentity] = []) async throws {
+        self.encodings = encodings
+        self.identities = identities
         self.random = SeededRandom(seed: seed)
         self.isBucket = isBucket
         var settings = LogArchiver.Settings()
@@ -80,12 +91,14 @@ final class BackupHistory {
             self.mirror = nil
             (self.files, self.reader, self.path) = (DirectoryFiles(path: "/store", disk: self.disk), self.disk, "/store")
         }
+        if !encodings.isEmpty { try self.restartController() }
         try await self.bootstrap()
         for _ in 0..<70 {
             switch Int.random(in: 0..<40, using: &self.random) {
             case 0..<4: try await self.takeSnapshot()
             case 4..<6: try await self.applyRetention()
             case 6: try await self.restore()
+            case 7..<14 where !encodings.isEmpty: try self.restartController()
             default: try self.write()
             }
         }
@@ -132,7 +145,7 @@ final class BackupHistory {
     private func write() throws {
         let key = Array("k\(Int.random(in: 0..<8, using: &self.random))".utf8)
         let isDeletion = self.member?.keys[key] != nil && self.random.chance(0.3)
-        let value = Array("v\(self.points.count)".utf8)
+        let value = Array("\(self.encodings.isEmpty ? "v" : Self.marker)\(self.points.count)".utf8)
         let operation: InternalRaftRequest.Operation =
             isDeletion ? .deleteRange(DeleteRangeRequest(key: key)) : .put(PutRequest(key: key, value: value))
         try self.commit(
@@ -147,6 +160,29 @@ final class BackupHistory {
 
     // MARK: The controller
 
+    /// Continues with any of the encodings, half of the time on a host that has no spool.
+    private func restartController() throws {
+        self.archiver.close()
+        self.encoding = self.encodings.randomElement(using: &self.random) ?? .plain
+        if self.random.chance(0.5) { self.spool += "+" }
+        let isMirrored = self.isBucket || !self.encoding.isPlain
+        var settings = LogArchiver.Settings()
+        (settings.segmentBytes, settings.segmentAge) = (700, .seconds(1_000_000))
+        self.archiver = LogArchiver(
+            root: isMirrored ? self.spool : "/store/archive", cluster: "c", disk: self.disk, settings: settings)
+        var sending = ArchiveMirror.Settings()
+        (sending.lag, sending.removesPiecesAfter, sending.encoding) = (.zero, .zero, self.encoding)
+        let files = self.files as? PiecedFiles ?? PiecedFiles(self.files)
+        self.mirror =
+            isMirrored
+            ? ArchiveMirror(spool: self.spool, files: files, cluster: "c", disk: self.reader, settings: sending) : nil
+        guard let member = self.member else { return }
+        _ = try self.mirror?.prepare(member.clusterID, now: self.now)
+        // An idle round, so that some archives have no entries.
+        _ = try self.archiver.round(following: "\(member.directory)/log", now: self.now)
+        if let spooled = self.archiver.spooled { _ = try self.mirror?.send(spooled, isLast: true, now: self.now) }
+    }
+
     private var snapshots: FileSnapshotStore {
         FileSnapshotStore(
             files: self.files, path: self.path, disk: self.reader, known: KnownManifests(), inspect: SnapshotInspector.inspect)
@@ -160,7 +196,11 @@ final class BackupHistory {
         self.snapshotCount += 1
         // Names and cluster ids are in no order, so that only the chain of manifests can order them.
         let writer = try await self.snapshots.begin(
-            "s\(UInt16.random(in: 0 ... .max, using: &self.random))-\(self.snapshotCount)")
+            "s\(UInt16.random(in: 0 ... .max, using: &self.random))-\(self.snapshotCount)",
+            streaming: self.encodings.isEmpty
+                ? nil
+                : SnapshotStreaming(
+                    encoding: self.encoding, scanner: StreamingInspector(name: "s", scratch: "/scratch", disk: self.disk)))
         try await writer.write(image + SHA256.hash(image))
         _ = try await writer.commit(
             SnapshotLabels(
@@ -202,7 +242,8 @@ final class BackupHistory {
         let directory = "/m\(self.points.count)-\(self.snapshotCount)"
         let request = RestoreRequest(
             from: [self.path], to: directory, target: .revision(point.revision), cluster: NewCluster(token: directory))
-        let report = try Restore.run(request, disk: self.reader)
+        let keyring = Keyring(remedy: "") { [identities = self.identities] in identities }
+        let report = try Restore.run(request, disk: DecodingDisk(self.reader, keyring: keyring, scratch: "/scratch"))
         try self.open(directory, clusterID: UInt64(report.clusterID, radix: 16) ?? 0, after: 1, keys: point.keys)
         self.memberID = UInt64(report.memberID, radix: 16) ?? 0
         try self.commit(.normal, [])

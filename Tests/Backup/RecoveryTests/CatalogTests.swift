@@ -1,5 +1,6 @@
 import Backups
 import Bolt
+import Codecs
 import Domain
 import EtcdWire
 import FakeBackupStore
@@ -12,7 +13,7 @@ import WALArchive
 @testable import Recovery
 
 /// A copy of a backup store with new file times, in a directory or a bucket, in which files can be damaged.
-private struct StoreCopy {
+struct StoreCopy {
     enum Damage: CaseIterable {
         case deleted, flipped, truncated, unreadable
     }
@@ -22,7 +23,10 @@ private struct StoreCopy {
     private let local = SimulatedDisk(seed: 2)
 
     /// - Parameter unreadable: A file that cannot be read, as in cold storage. Only a bucket has such files.
-    init(_ contents: [String: [UInt8]], unreadable: String? = nil, asBucket: Bool, _ random: inout SeededRandom) throws {
+    init(
+        _ contents: [String: [UInt8]], unreadable: String? = nil, asBucket: Bool, identities: [AgeIdentity] = [],
+        _ random: inout SeededRandom
+    ) throws {
         let bucket = MemoryFiles(uri: "s3://copy")
         let isBucket = asBucket || unreadable != nil
         let files: any BackupFiles = isBucket ? bucket : DirectoryFiles(path: "/copy", disk: self.local)
@@ -32,7 +36,8 @@ private struct StoreCopy {
         }
         bucket.fail { operation, name in operation == .read && name == unreadable ? .refusal(.refused) : nil }
         self.path = isBucket ? "s3://copy" : "/copy"
-        self.disk = BackupDisk(self.local, stores: OnlyStore(only: PiecedFiles(bucket)), scratch: "/scratch", keeps: nil)
+        let stores = BackupDisk(self.local, stores: OnlyStore(only: PiecedFiles(bucket)), scratch: "/scratch", keeps: nil)
+        self.disk = DecodingDisk(stores, keyring: Keyring(remedy: "give it") { identities }, scratch: "/scratch")
     }
 
     func verify() throws -> StoreVerification {

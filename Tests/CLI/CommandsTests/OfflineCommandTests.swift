@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import Backups
 internal import Domain
 internal import Platform
 internal import Recovery
@@ -103,14 +104,16 @@ struct OfflineCommandTests {
     }
 
     @Test(
-        "A packed snapshot is named as such",
-        arguments: [([0x1F, 0x8B], "gzip"), ([0x50, 0x4B, 3, 4], "unzip")] as [([UInt8], String)])
-    func packed(magic: [UInt8], tool: String) throws {
-        let disk = SimulatedDisk(seed: 1)
-        try disk.open("s", .create).write(magic + [1, 2, 3], at: 0)
+        "A packed snapshot is unpacked, and its damage is named",
+        arguments: [([0x1F, 0x8B, 8], "its gzip data is truncated"), ([0x50, 0x4B, 3, 4], "this zip archive is truncated")]
+            as [([UInt8], String)])
+    func packed(magic: [UInt8], message: String) throws {
+        let stored = SimulatedDisk(seed: 1)
+        try stored.open("s", .create).write(magic + [0, 0, 0], at: 0)
+        let disk = DecodingDisk(stored, keyring: Keyring(remedy: ""), scratch: "/scratch")
         let verify = try #require(try Quorate.parseAsRoot(["verify", "s"]) as? VerifyCommand)
         let error = #expect(throws: CommandError.self) { try verify.run(self.output { _ in }, disk: disk) }
-        #expect(error?.message.contains("unpack it first: \(tool)") == true)
+        #expect(error?.message == "s: \(message)")
     }
 
     @Test("What is damaged ends with 1 and a verdict")

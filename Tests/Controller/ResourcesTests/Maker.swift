@@ -194,6 +194,16 @@ struct Maker {
             }
             backup.supersedes = make.maybe { $0.pick(["0f3d", "7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77"]) }
             backup.sharedWith = make.list { $0.label() }
+            backup.compression = make.maybe { _ in .zstd }
+            backup.encryption = make.maybe { make in
+                var encryption = BackupEncryptionSpec(
+                    recipients: ["age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z"])
+                encryption.identityFile = make.maybe { $0.path() }
+                if encryption.identityFile == nil {
+                    encryption.identitySecret = make.maybe { IdentitySecretSpec(name: $0.label()) }
+                }
+                return encryption
+            }
             backup.suspend = make.pick([true, false])
             backup.archive = make.maybe { make in
                 var archive = ArchiveSpec()

@@ -21,7 +21,7 @@ import YAML
         "../../etc/passwd", "'3.5'",
         "'3.5.99999'", "3.5", "'3.5.123456'", "'3'", "'3.5.'", "Etcd", "Native", "etcd", "Retain",
         "Periodic", "Revision", "Approve", "Path", "Checksum", "Always", "ClusterIP", "http://127.0.0.1:9000", "1h",
-        "AES256", "0s", "1ns", "1s", "10s", "50s", "51s", "99999999999999999999h", "9223372036854775807ns",
+        "AES256", "zstd", "0s", "1ns", "1s", "10s", "50s", "51s", "99999999999999999999h", "9223372036854775807ns",
         "2562048h", "1h1h", "-1s", "1.5h", "h",
         "1", "1 h", "1H", "5m3", "45%", "100%", "101%", "'%'", "-1%", "99999999999999999999%", "1Gi",
         "{revision: 7}", "8Ei", "7Ei", "1.5Gi", "0.1Ki",
@@ -63,7 +63,12 @@ import YAML
         if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
         if field.hasSuffix("s3.kmsKeyId") { text += margin + "serverSideEncryption: aws:kms\n" }
         if field.hasSuffix("verification.level") { text += margin + "schedule: 0 5 * * *\n" }
-        if field.hasSuffix("asswordSecret.key") { text += margin + "name: orders-root\n" }
+        if field.hasSuffix("asswordSecret.key") || field.hasSuffix("identitySecret.key") {
+            text += margin + "name: orders-root\n"
+        }
+        if field.hasPrefix("spec.backup.encryption.identity") {
+            text += "      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]\n"
+        }
         if field.hasPrefix("spec.bootstrap.adopt."), field != "spec.bootstrap.adopt.endpoints" {
             text += "      endpoints: [http://10.0.0.5:2379]\n"
         }
@@ -104,6 +109,7 @@ import YAML
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
+                "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",
                 "spec.runtime.kubernetes.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution",

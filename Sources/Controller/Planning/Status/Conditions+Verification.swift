@@ -34,6 +34,6 @@ extension Conditions {
         }
         return self.make(
             "BackupVerified", .true, "Snapshot\(last.result.rawValue)",
-            "\(last.snapshot), at \(last.time): \(last.message).\(rest)")
+            "\(last.snapshot), at \(last.time): \(last.words).\(rest)")
     }
 }

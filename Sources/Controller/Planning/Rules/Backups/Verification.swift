@@ -45,7 +45,7 @@ extension DecisionBuilder {
 
     /// Tells of a proof, and asks for a new snapshot where one is damaged.
     private mutating func tell(_ proof: SnapshotVerification, _ known: VerificationStatus) {
-        if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.message).") }
+        if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.words).") }
         if proof.result == .unknown { self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning) }
         if proof.result == .damaged { self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning) }
         for segment in proof.damagedSegments { self.event("ArchiveDamaged", "\(segment.path): \(segment.message)", .warning) }
