@@ -95,7 +95,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Platform Rendering Resources Runtimes YAML"),
         Module(
             "Commands",
-            "APIServer Adoption Agents Backups CZlib Certificates ClusterState Codecs ControllerRuntime DisasterRecovery Domain",
+            "APIServer Adoption Agents Backups CMalloc CZlib Certificates ClusterState Codecs ControllerRuntime DisasterRecovery Domain",
             "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer KubernetesOperator Member MemberCore",
             "Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3 Simulation WALArchive YAML ArgumentParser",
             "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
@@ -208,6 +208,7 @@ let cTargets: [Target] = [
     .target(name: "CPlatform", path: "Sources/Base/CPlatform", linkerSettings: [.linkedLibrary("crypt")]),
     .target(name: "CPages", path: "Sources/CLI/CPages", exclude: ["report.html", "dashboard.html"]),
     .systemLibrary(name: "CLibYAML", path: "Sources/Base/CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(name: "CMalloc", path: "Sources/Base/CMalloc"),
     .systemLibrary(name: "CSQLite", path: "Sources/Base/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CZstd", path: "Sources/Base/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),

@@ -21,7 +21,7 @@ spec:
     encryption:
       # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
-      identitySecret: {name: orders-backup-identity}    # key `identity`; only restores and verification need it
+      identitySecret: {name: orders-backup-identity, key: identity}    # only restores and verification need it
     sharedWith: [shop-staging]       # other namespaces that may restore these backups
     schedule: "*/30 * * * *"
   runtime:

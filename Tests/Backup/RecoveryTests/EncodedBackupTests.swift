@@ -65,6 +65,17 @@ struct EncodedBackupTests {
         }
     }
 
+    @Test func theStoredSampleIsRestoredToItsEnd() throws {
+        let directory = try TemporaryDirectory()
+        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(separator: "/")
+        let sample = "\(tests)/Project/EndToEndTests/Stored/bf59bc1.store.tgz"
+        try #require(try Command.runAndWait("/usr/bin/tar", ["-xzf", sample, "-C", directory.path]).status == 0)
+        let identities = try AgeIdentity.all(inFile: "\(directory.path)/identity.txt", on: RealDisk())
+        let disk = DecodingDisk(RealDisk(), keyring: Keyring(remedy: "") { identities }, scratch: directory.path)
+        let report = try Restore.run(RestoreRequest(from: ["\(directory.path)/store"], to: "\(directory.path)/out"), disk: disk)
+        #expect(report.revision == 21 && report.index == 24 && report.hashKV == 1_031_450_443, "\(report)")
+    }
+
     @Test("A snapshot's contents are the same from its stream as from its file", arguments: 0..<3 as Range<UInt64>)
     func streamingInspection(seed: UInt64) throws {
         let disk = SimulatedDisk(seed: seed)

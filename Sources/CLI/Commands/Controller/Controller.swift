@@ -1,5 +1,6 @@
 internal import APIServer
 internal import Agents
+internal import CMalloc
 internal import Certificates
 internal import ControllerRuntime
 internal import Domain
@@ -24,6 +25,9 @@ internal import WALArchive
 /// Puts the controller together and runs it until it is told to stop.
 enum Controller {
     static func run(_ options: RunOptions) async throws {
+        // Fixed thresholds. Otherwise glibc raises them to the size of an upload's parts, and keeps freed parts in every arena.
+        mallopt(M_MMAP_THRESHOLD, 2 << 20)
+        mallopt(M_TRIM_THRESHOLD, 4 << 20)
         let (clock, disk) = (SystemClock(), RealDisk())
         let isLive = options.logFormat == nil && Terminal.standardOutput().isTerminal
         let log = self.logger(options, isLive: isLive, clock: clock)
