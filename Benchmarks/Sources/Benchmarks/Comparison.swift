@@ -25,7 +25,9 @@ struct Comparison {
         }
     }
 
-    static let columns = ["", "quorate/s", "p99 ms", "CPU us", "MB", "etcd 3.5/s", "p99 ms", "CPU us", "MB", "rate", "CPU"]
+    static func columns(_ settings: Settings) -> [String] {
+        ["", "quorate/s", "p99 ms", "CPU us", "MB", "\(settings.etcdName)/s", "p99 ms", "CPU us", "MB", "rate", "CPU"]
+    }
 
     static func notes(_ settings: Settings) -> [String] {
         [
@@ -36,10 +38,11 @@ struct Comparison {
 
     private var figures: [EtcdServer.Engine: Stats] = [:]
 
-    /// Puts a load on each server, round by round.
+    /// Puts a load on each server, round by round. Returns nil without measuring if `--only` excludes the row.
     static func row(
         _ title: String, _ servers: [EtcdServer], _ settings: Settings, load: (EtcdServer) async throws -> Load
-    ) async throws -> [String] {
+    ) async throws -> [String]? {
+        guard settings.selects(title) else { return nil }
         var comparison = Comparison()
         for round in 0..<settings.rounds {
             // Who goes first changes, so that neither always finds the machine as the other left it.

@@ -27,7 +27,7 @@ enum CreateBenchmark: Benchmark {
             ])
         }
         table.notes = [
-            "etcd 3.5, in turn, \(settings.rounds) rounds. By hand: until each of the three answers with a leader.",
+            "\(settings.etcdName), in turn, \(settings.rounds) rounds. By hand: until each of the three answers with a leader.",
             "quorate: from the object's creationTimestamp to the lastTransitionTime of its condition Available.",
         ]
         return table

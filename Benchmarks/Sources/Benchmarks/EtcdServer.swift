@@ -25,6 +25,13 @@ final class EtcdServer {
     /// Whether the load goes over TLS. Everything else goes in clear text.
     private let isSecure: Bool
 
+    /// The initial rule for the syncs of every member; nil if they are not intercepted.
+    private let syncRule: SyncDelay.Rule?
+    /// Controls the syncs of each member; empty if they are not intercepted.
+    private(set) var syncDelays: [SyncDelay] = []
+
+    /// The option that raises the database quota above what any benchmark writes.
+    static let quota = "--quota-backend-bytes=\(8 << 30)"
     /// From a member's port in clear text to the one with TLS.
     private static let secureOffset = 30_000
 
@@ -32,7 +39,8 @@ final class EtcdServer {
     var dataDirectory: String { self.directory + "/data" }
 
     init(
-        _ settings: Settings, engine: Engine = .etcd, members: Int = 1, isSecure: Bool = false, options: [String] = []
+        _ settings: Settings, engine: Engine = .etcd, members: Int = 1, isSecure: Bool = false, options: [String] = [],
+        syncDelay: SyncDelay.Rule? = nil
     ) async throws {
         let directory = settings.directory + "/" + engine.rawValue
         try? FileManager.default.removeItem(atPath: directory)
@@ -41,6 +49,7 @@ final class EtcdServer {
         self.ports = (0..<members).map { base + $0 * 2 }
         self.engine = engine
         self.options = options
+        self.syncRule = syncDelay
         self.directory = directory
         self.isSecure = isSecure
         self.program = try engine == .etcd ? settings.etcd + "/etcd" : settings.quorate()
@@ -56,12 +65,15 @@ final class EtcdServer {
     }
 
     /// Ours and etcd's, beside each other on one disk.
-    static func both(_ settings: Settings, members: Int = 1, isSecure: Bool = false) async throws -> [EtcdServer] {
+    static func both(
+        _ settings: Settings, members: Int = 1, isSecure: Bool = false, syncDelay: SyncDelay.Rule? = nil
+    ) async throws -> [EtcdServer] {
         var servers: [EtcdServer] = []
         for engine in Engine.allCases {
-            let quota = "--quota-backend-bytes=\(8 << 30)"
             servers.append(
-                try await EtcdServer(settings, engine: engine, members: members, isSecure: isSecure, options: [quota]))
+                try await EtcdServer(
+                    settings, engine: engine, members: members, isSecure: isSecure, options: [self.quota], syncDelay: syncDelay)
+            )
         }
         return servers
     }
@@ -86,7 +98,12 @@ final class EtcdServer {
         let log = FileHandle(forWritingAtPath: path)
         process.standardOutput = log
         process.standardError = log
-        try process.run()
+        if let syncDelay = self.syncRule.map(SyncDelay.init) {
+            try syncDelay.run(process)
+            self.syncDelays.append(syncDelay)
+        } else {
+            try process.run()
+        }
         self.processes.append(process)
     }
 
@@ -109,6 +126,7 @@ final class EtcdServer {
     /// Starts every member on the data that it has, and waits until the cluster answers.
     func start() async throws {
         self.processes = []
+        self.syncDelays = []
         for number in self.ports.indices { try self.launch(number, state: "new") }
         let start = ContinuousClock.now
         while (try? await self.revision()) == nil {
@@ -119,10 +137,57 @@ final class EtcdServer {
         }
     }
 
-    private func leaderPort() async throws -> Int {
+    /// The index of the member that receives the load; see ``port``.
+    var leader: Int { self.ports.firstIndex(of: self.port) ?? 0 }
+
+    func status(of member: Int) async throws -> StatusResponse {
+        try await self.connector.connect(to: ["http://127.0.0.1:\(self.ports[member])"], timeout: .seconds(30)).status()
+    }
+
+    /// The highest raft term among the members.
+    func highestTerm() async throws -> UInt64 {
+        var term: UInt64 = 0
+        for member in self.ports.indices { term = max(term, try await self.status(of: member).raftTerm) }
+        return term
+    }
+
+    /// Blocks until every member has applied all committed writes, by making a linearizable read on each.
+    func waitUntilApplied() throws {
+        let request = RangeRequest(key: [0]).encoded()
         for port in self.ports {
-            let connection = self.connector.connect(to: ["http://127.0.0.1:\(port)"], timeout: .seconds(5))
-            let status = try await connection.status()
+            let connection = try RawConnection(port: port, method: "KV/Range")
+            // An election fails the reads that are in progress, so a failed read is repeated once.
+            if (try? connection.call(request)) == nil { try connection.call(request) }
+        }
+    }
+
+    /// The sum and the count of a member's histogram `etcd_disk_<kind>_duration_seconds`.
+    func diskTime(_ kind: String, of member: Int) throws -> (seconds: Double, count: Double) {
+        let (file, url) = (self.directory + "/metrics", "http://127.0.0.1:\(self.ports[member])/metrics")
+        _ = try measured("/usr/bin/curl", ["-sf", "--noproxy", "*", "-o", file, url])
+        let lines = try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n")
+        func value(_ suffix: String) throws -> Double {
+            let name = "etcd_disk_\(kind)_duration_seconds_\(suffix) "
+            guard let line = lines.first(where: { $0.hasPrefix(name) }), let value = Double(line.dropFirst(name.count)) else {
+                throw Failure("\(self.engine) has no metric \(name)")
+            }
+            return value
+        }
+        return (try value("sum"), try value("count"))
+    }
+
+    /// Verifies by each member's own metrics that its WAL syncs were delayed. Returns the leader's mean sync time in seconds.
+    func verifyWALSyncs(takeAtLeast delay: Duration) throws -> Double {
+        let means = try self.ports.indices.map { try self.diskTime("wal_fsync", of: $0) }.map { $0.seconds / $0.count }
+        guard means.allSatisfy({ $0 >= delay.seconds }), self.syncDelays.allSatisfy({ $0.delayedSyncs > 0 }) else {
+            throw Failure("\(self.engine): the delay of \(delay) was not in effect: mean WAL syncs took \(means) s")
+        }
+        return means[self.leader]
+    }
+
+    private func leaderPort() async throws -> Int {
+        for (member, port) in self.ports.enumerated() {
+            let status = try await self.status(of: member)
             if status.leader == status.header.memberID { return port }
         }
         throw Failure("\(self.program): nobody leads")
@@ -244,18 +309,19 @@ final class EtcdServer {
         }
     }
 
-    var peakMegabytes: Double {
-        self.processes.map { Benchmarks.residentMegabytes(of: "\($0.processIdentifier)", field: "VmHWM") }.reduce(0, +)
-    }
+    var peakMegabytes: Double { self.megabytesByMember("VmHWM").reduce(0, +) }
 
     /// The resident memory of all members now, in megabytes.
-    var residentMegabytes: Double {
-        self.processes.map { Benchmarks.residentMegabytes(of: "\($0.processIdentifier)") }.reduce(0, +)
+    var residentMegabytes: Double { self.megabytesByMember("VmRSS").reduce(0, +) }
+
+    /// A memory field of `/proc/<pid>/status` for each member, in megabytes.
+    func megabytesByMember(_ field: String) -> [Double] {
+        self.processes.map { Benchmarks.residentMegabytes(of: "\($0.processIdentifier)", field: field) }
     }
 }
 
 /// Bytes that neither repeat nor compress, from a number.
-private func filler(_ seed: Int, _ count: Int) -> [UInt8] {
+func filler(_ seed: Int, _ count: Int) -> [UInt8] {
     var state = UInt64(truncatingIfNeeded: seed) &* 0x9E37_79B9_7F4A_7C15 | 1
     return (0..<count).map { _ in
         state ^= state << 13

@@ -6,13 +6,14 @@ enum FanoutBenchmark: Benchmark {
     static let name = "fanout"
 
     static func run(_ settings: Settings) async throws -> Table {
-        var table = Table(title: "Events, one member; watches as connections x streams x watches", columns: Comparison.columns)
+        var table = Table(
+            title: "Events, one member; watches as connections x streams x watches", columns: Comparison.columns(settings))
         for fanout in [
             Fanout(watches: 100, changes: 500), Fanout(watches: 1000, changes: 100),
             Fanout(connections: 100, streams: 100, watches: 1, changes: 40), Fanout(watches: 1000, changes: 1000, pace: .burst),
             Fanout(watches: 100, changes: Int(100 * settings.seconds), pace: .prefixes),
         ] {
-            table.rows.append(try await fanout.row(settings))
+            table.add(try await fanout.row(settings))
         }
         table.notes = ["p99: from a put until its last watch is told; of a burst, of its puts."] + Comparison.notes(settings)
         return table
@@ -42,7 +43,9 @@ struct Fanout {
     private var total: Int { self.connections * self.streams * self.watches }
     private var eventsOfChange: Int { self.pace == .prefixes ? 1 : self.total }
 
-    func row(_ settings: Settings) async throws -> [String] {
+    func row(_ settings: Settings) async throws -> [String]? {
+        let title = "\(self.pace.rawValue), \(self.value) B, \(self.connections) x \(self.streams) x \(self.watches)"
+        guard settings.selects(title) else { return nil }
         let servers = try await EtcdServer.both(settings)
         let readers = try servers.map { try self.watch($0) }
         var comparison = Comparison()
@@ -57,7 +60,7 @@ struct Fanout {
             }
         }
         for server in servers { await server.stop() }
-        return comparison.row("\(self.pace.rawValue), \(self.value) B, \(self.connections) x \(self.streams) x \(self.watches)")
+        return comparison.row(title)
     }
 
     private func key(_ watch: Int) -> [UInt8] {

@@ -4,12 +4,12 @@ enum GrowthBenchmark: Benchmark {
 
     static func run(_ settings: Settings) async throws -> Table {
         var table = Table(
-            title: "Ten times as much, one member", columns: Comparison.columns, notes: Comparison.notes(settings))
+            title: "Ten times as much, one member", columns: Comparison.columns(settings), notes: Comparison.notes(settings))
         for (keys, value) in [(100_000, ListBenchmark.valueBytes), (10_000, 10 * ListBenchmark.valueBytes)] {
             table.rows += try await ListBenchmark.rows(settings, sizes: [keys], value: value)
         }
         for fanout in [Fanout(connections: 100, watches: 1000, changes: 20), Fanout(watches: 1000, changes: 50, value: 2560)] {
-            table.rows.append(try await fanout.row(settings))
+            table.add(try await fanout.row(settings))
         }
         return table
     }

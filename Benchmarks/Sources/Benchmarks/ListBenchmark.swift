@@ -11,16 +11,18 @@ enum ListBenchmark: Benchmark {
     static func run(_ settings: Settings) async throws -> Table {
         let rows = try await self.rows(settings, sizes: [1, 20, 100, 500, 10_000], value: self.valueBytes)
         return Table(
-            title: "Linearizable ranges, one member", columns: Comparison.columns, rows: rows,
+            title: "Linearizable ranges, one member", columns: Comparison.columns(settings), rows: rows,
             notes: ["One key: 50 connections x 20 streams in flight. More: \(self.clients) x 1."] + Comparison.notes(settings))
     }
 
     /// - Parameter sizes: Keys of each range; the database has as many as the largest.
     static func rows(_ settings: Settings, sizes: [Int], value: Int) async throws -> [[String]] {
+        func title(_ keys: Int) -> String { "range of \(keys) x \(value) B" }
+        guard sizes.map(title).contains(where: settings.selects) else { return [] }
         let servers = try await self.filled(settings, keys: sizes.max() ?? 0, value: value)
         var rows: [[String]] = []
         for keys in sizes {
-            let row = try await Comparison.row("range of \(keys) x \(value) B", servers, settings) { server in
+            let row = try await Comparison.row(title(keys), servers, settings) { server in
                 guard keys == 1 else {
                     return try self.list(keys, value: value, clients: self.clients, server).stop(after: settings.seconds)
                 }
@@ -28,7 +30,7 @@ enum ListBenchmark: Benchmark {
                 try RawConnection(port: server.port, method: "KV/Range").call(request.encoded(), least: value)
                 return try server.load("KV/Range", request, connections: 50, streams: 20, seconds: settings.seconds)
             }
-            rows.append(row)
+            if let row { rows.append(row) }
         }
         for server in servers { await server.stop() }
         return rows

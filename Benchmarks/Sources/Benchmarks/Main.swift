@@ -1,3 +1,4 @@
+internal import EtcdWire
 internal import Foundation
 
 /// One measurement: what it is called on the command line, and the table it makes.
@@ -16,15 +17,19 @@ struct Settings {
     var writers = [1, 8, 64, 256]
     /// Where data goes: what is compared is compared on the same disk.
     var directory = FileManager.default.currentDirectoryPath + "/.build/benchmark-data"
-    /// The directory of etcd 3.5.
+    /// The directory of the etcd to compare with.
     var etcd = ProcessInfo.processInfo.environment["QUORATE_ETCD_35"] ?? ".tools/etcd-3.5"
     /// The size of the large database in 10^9 bytes, if not the benchmark's own.
     var gigabytes: Double?
     var names: [String] = []
+    /// If not empty, only the rows whose title contains one of these are measured.
+    var only: [String] = []
+    /// How tables name etcd: with its version after ``detectEtcdVersion()``.
+    private(set) var etcdName = "etcd"
 
     static let usage = """
         usage: Benchmarks [--seconds S] [--rounds N] [--writers N,N…] [--directory DIR] [--etcd DIR]
-                          [--gigabytes G] [NAME…]
+                          [--gigabytes G] [--only TEXT]… [NAME…]
         names: \(all.map { $0.name }.joined(separator: " "))
         """
 
@@ -40,6 +45,7 @@ struct Settings {
             case "--rounds": self.rounds = Int(try Self.number(value()))
             case "--writers": self.writers = try value().split(separator: ",").map { Int(try Self.number(String($0))) }
             case "--directory": self.directory = try value()
+            case "--only": self.only.append(try value())
             case "--etcd": self.etcd = try value()
             case "--gigabytes": self.gigabytes = try Self.number(value())
             case let name where all.contains { $0.name == name }: self.names.append(name)
@@ -48,6 +54,23 @@ struct Settings {
         }
         guard self.rounds > 0, self.seconds > 0, self.gigabytes ?? 1 > 0, self.writers.allSatisfy({ $0 > 0 })
         else { throw Failure(Self.usage) }
+    }
+
+    /// Whether the row with this title is to be measured.
+    func selects(_ title: String) -> Bool {
+        self.only.isEmpty || self.only.contains { title.contains($0) }
+    }
+
+    func name(of engine: EtcdServer.Engine) -> String {
+        engine == .etcd ? self.etcdName : engine.rawValue
+    }
+
+    /// Starts etcd briefly and reads the version from its status. Does nothing without etcd, which some benchmarks do not need.
+    mutating func detectEtcdVersion() async throws {
+        guard FileManager.default.isExecutableFile(atPath: self.etcd + "/etcd") else { return }
+        let server = try await EtcdServer(self)
+        self.etcdName = "etcd \(try await server.status(of: 0).version)"
+        await server.stop()
     }
 
     /// The program under test.
@@ -78,17 +101,23 @@ let all: [any Benchmark.Type] = [
     PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, RecoveryBenchmark.self,
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
     ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
-    CeilingBenchmark.self, MillionBenchmark.self,
+    CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self, TxnRangesBenchmark.self,
 ]
 
 @main
 enum Main {
     static func main() async {
         do {
-            let settings = try Settings(Array(CommandLine.arguments.dropFirst()))
+            var settings = try Settings(Array(CommandLine.arguments.dropFirst()))
+            try await settings.detectEtcdVersion()
+            var hasRows = false
             for benchmark in all where settings.names.isEmpty || settings.names.contains(benchmark.name) {
-                print(try await benchmark.run(settings))
+                let table = try await benchmark.run(settings)
+                guard !table.rows.isEmpty else { continue }
+                print(table)
+                hasRows = true
             }
+            guard hasRows else { throw Failure("no row matches --only") }
         } catch {
             FileHandle.standardError.write(Data("\(error)\n".utf8))
             exit(1)

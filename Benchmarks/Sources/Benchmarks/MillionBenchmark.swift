@@ -23,7 +23,7 @@ enum MillionBenchmark: Benchmark {
         var table = Table(
             title: "A million keys with 256-byte values, one member",
             columns: ["", "MB, written", "restart s", "MB, restarted"])
-        table.rows = [["quorate"] + ours.cells, ["etcd 3.5"] + theirs.cells]
+        table.rows = [["quorate"] + ours.cells, [settings.etcdName] + theirs.cells]
         table.rows.append([
             "ratio", (ours.filled / theirs.filled).formatted(2) + "x",
             (ours.restart.median / theirs.restart.median).formatted(2) + "x",

@@ -8,14 +8,14 @@ enum OneBenchmark: Benchmark {
     private static let keys = 10_000
 
     static func run(_ settings: Settings) async throws -> Table {
-        var table = Table(title: "One client puts 256 bytes, durable", columns: Comparison.columns)
+        var table = Table(title: "One client puts 256 bytes, durable", columns: Comparison.columns(settings))
         func put(_ server: EtcdServer) throws -> Load { try Callers.putting(port: server.port).stop(after: settings.seconds) }
         var servers = try await EtcdServer.both(settings, members: 3)
-        table.rows.append(try await Comparison.row("three members", servers, settings, load: put))
+        table.add(try await Comparison.row("three members", servers, settings, load: put))
         for server in servers { await server.stop() }
 
         servers = try await ListBenchmark.filled(settings, keys: self.keys, value: ListBenchmark.valueBytes)
-        table.rows.append(try await Comparison.row("one member", servers, settings, load: put))
+        table.add(try await Comparison.row("one member", servers, settings, load: put))
         var lists: [EtcdServer.Engine: [Double]] = [:]
         let row = try await Comparison.row("beside lists of \(self.keys) keys", servers, settings) { server in
             let lister = ListBenchmark.list(self.keys, value: ListBenchmark.valueBytes, clients: 1, server)
@@ -23,9 +23,11 @@ enum OneBenchmark: Benchmark {
             lists[server.engine, default: []].append(try lister.stop().rate)
             return load
         }
-        table.rows.append(row)
+        table.add(row)
         for server in servers {
-            table.notes.append("\(server.engine): \(lists[server.engine, default: []].median.formatted(0)) lists a second.")
+            if let rates = lists[server.engine] {
+                table.notes.append("\(server.engine): \(rates.median.formatted(0)) lists a second.")
+            }
             await server.stop()
         }
         try await self.join(settings, &table)
@@ -37,6 +39,8 @@ enum OneBenchmark: Benchmark {
     private static func join(_ settings: Settings, _ table: inout Table) async throws {
         var comparison = Comparison()
         let gigabytes = settings.gigabytes ?? 1
+        let title = "while a new member is sent \(gigabytes) GB"
+        guard settings.selects(title) else { return }
         for engine in EtcdServer.Engine.allCases {
             let options = ["--snapshot-count=1000", "--quota-backend-bytes=\(8 << 30)"]
             let server = try await EtcdServer(settings, engine: engine, options: options)
@@ -58,6 +62,6 @@ enum OneBenchmark: Benchmark {
             }
             await server.stop()
         }
-        table.rows.append(comparison.row("while a new member is sent \(gigabytes) GB"))
+        table.add(comparison.row(title))
     }
 }

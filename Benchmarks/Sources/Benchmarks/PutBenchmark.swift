@@ -38,7 +38,7 @@ enum PutBenchmark: Benchmark {
 
         var table = Table(
             title: "Durable puts per second, 256-byte values, one member",
-            columns: ["writers", "embedded/s", "p50 ms", "p99 ms", "etcd 3.5/s", "ratio"])
+            columns: ["writers", "embedded/s", "p50 ms", "p99 ms", "\(settings.etcdName)/s", "ratio"])
         for count in settings.writers {
             let metric = mine[count, default: Figure()]
             let (rate, other) = (metric.rates.median, theirs[count, default: [:]].values.map(\.median).max() ?? 0)

@@ -40,8 +40,8 @@ enum RecoveryBenchmark: Benchmark {
         }
         table.notes = [
             "In turns, \(settings.rounds) rounds, one disk, files as the last run left them in the page cache.",
-            "Made by etcd 3.5: 1 KiB values. verify reads every page, checks every row and hashes; restore also rewrites and",
-            "syncs the copy.",
+            "Made by \(settings.etcdName): 1 KiB values. verify reads every page, checks every row and hashes;",
+            "restore also rewrites and syncs the copy.",
         ]
         return table
     }

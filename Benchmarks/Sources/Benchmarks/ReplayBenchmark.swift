@@ -36,7 +36,7 @@ enum ReplayBenchmark: Benchmark {
             title: "\(revision) small puts restored from a write-ahead log alone",
             columns: ["", "median s", "CPU s", "peak MB", "entries/s", "goal"])
         table.rows = [["quorate restore"] + costs.cells + [rate.formatted(0), ">= 300000"]]
-        table.notes = ["The log is etcd 3.5's; the time is that of the whole command, database written and synced."]
+        table.notes = ["The log is \(settings.etcdName)'s; the time is that of the whole command, database written and synced."]
         return table
     }
 }

@@ -41,20 +41,22 @@ private enum ServeComparison {
         let servers = try await EtcdServer.both(settings, members: members, isSecure: isSecure)
         var table = Table(
             title: "\(members == 1 ? "One member" : "\(members) members")\(isSecure ? ", TLS" : ""), 256-byte values, durable",
-            columns: Comparison.columns, notes: ["Connections x streams in flight."] + Comparison.notes(settings))
+            columns: Comparison.columns(settings), notes: ["Connections x streams in flight."] + Comparison.notes(settings))
         for (connections, streams) in puts {
             let row = try await Comparison.row("put \(connections) x \(streams)", servers, settings) {
                 try await $0.putLoad(connections: connections, streams: streams, seconds: settings.seconds)
             }
-            table.rows.append(row)
+            table.add(row)
         }
+        // The ranges read this key, which does not exist yet if the puts were skipped.
+        for server in servers { try RawConnection(port: server.port, method: "KV/Put").call(PutRequest.small.encoded()) }
         for (kind, isSerializable) in [("linearizable", false), ("serializable", true)] {
             let request = RangeRequest(key: PutRequest.small.key, serializable: isSerializable)
             for (connections, streams) in ranges {
                 let row = try await Comparison.row("range, \(kind) \(connections) x \(streams)", servers, settings) {
                     try $0.load("KV/Range", request, connections: connections, streams: streams, seconds: settings.seconds)
                 }
-                table.rows.append(row)
+                table.add(row)
             }
         }
         for server in servers { await server.stop() }

@@ -8,6 +8,11 @@ struct Table: CustomStringConvertible {
     /// What was compared with what, and how.
     var notes: [String] = []
 
+    /// Appends a row, unless it was skipped.
+    mutating func add(_ row: [String]?) {
+        if let row { self.rows.append(row) }
+    }
+
     var description: String {
         let widths = self.columns.indices.map { column in
             ([self.columns] + self.rows).map { $0[column].count }.max() ?? 0

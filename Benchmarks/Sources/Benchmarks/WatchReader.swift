@@ -31,10 +31,12 @@ final class WatchReader: Sendable {
     }
 
     /// Blocks until exactly so many more events have come, or so many watches were created.
-    func wait(for count: Int) throws {
+    func wait(for count: Int, timeout: Double = 300) throws {
         self.state.withLock { $0.awaited = count }
         self.add(0)
-        guard self.signal.wait(timeout: .now() + 300) == .success else { throw Failure("the watches were not told all") }
+        guard self.signal.wait(timeout: .now() + timeout) == .success else {
+            throw Failure("only \(self.state.withLock { $0.count }) of \(count) events arrived in \(timeout) s")
+        }
         try self.state.withLock { state in
             if let failure = state.failure { throw failure }
             guard state.count == count else { throw Failure("\(state.count) events came, not \(count)") }
