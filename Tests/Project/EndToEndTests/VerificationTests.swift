@@ -96,6 +96,18 @@ extension EndToEnd {
             #expect(shown.text.contains("result: Damaged") && shown.text.contains("result: Compared"), "\(shown.text)")
             let told = try await stage.quorate("describe", "ec", spec.name)
             #expect(told.text.contains("SnapshotDamaged") && told.text.contains(good.snapshot), "\(told.text)")
+            try await Self.expectNoScratchDirectory(spec, stage)
+        }
+
+        /// The next minute's verification has a scratch directory while it runs, so the schedule is ended first.
+        private static func expectNoScratchDirectory(_ spec: Spec, _ stage: Stage) async throws {
+            var idle = spec
+            idle.proofs = "0 0 29 2 *"
+            try stage.write(idle)
+            _ = try await stage.awaits("no verification is running or due", of: spec.name) { cluster in
+                guard let status = cluster.status.backup.verification, let next = status.nextScheduledTime else { return false }
+                return status.underWay == nil && next > SystemClock().now() + .seconds(120)
+            }
             #expect(!Files.list("\(stage.path)/data/\(spec.name)").contains { $0.hasPrefix(".proof-") })
         }
 
