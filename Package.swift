@@ -23,7 +23,7 @@ let sources: KeyValuePairs<String, [Module]> = [
     "Etcd": [
         Module("EtcdAPI", "EtcdWire"),
         Module("Raft", "EtcdWire"),
-        Module("Bolt", "CPlatform Platform"),
+        Module("Bolt", "CPlatform EtcdWire Platform"),
         Module("Gateway", "EtcdWire Platform"),
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
@@ -95,10 +95,11 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Platform Rendering Resources Runtimes YAML"),
         Module(
             "Commands",
-            "APIServer Adoption Agents Backups CMalloc CZlib Certificates ClusterState Codecs ControllerRuntime DisasterRecovery Domain",
-            "Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer KubernetesOperator Member MemberCore",
-            "Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3 Simulation WALArchive YAML ArgumentParser",
-            "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
+            "APIServer Adoption Agents Backups CMalloc CZlib Certificates ClusterState Codecs ControllerRuntime",
+            "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer",
+            "KubernetesOperator Member MemberCore Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3",
+            "Simulation WALArchive YAML ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL",
+            "ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
     "Deprecated": [

@@ -6,6 +6,9 @@ public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     case readsUnconfirmed, readsBeforeItsTerm, acknowledgesMoreThanItHas
     // The disk
     case answersBeforeSync, writesLate, forgetsHardState, forgetsVote, sendsOldDatabase, appliedIndexLate
+    // The order of writes on other threads
+    case appliesBeforeSync, logsSnapshotBeforeSync, logsOlderSnapshot, installsDuringSync, reusesUnsyncedPages
+    case overwritesDurableMeta
     // The member
     case readsLocally, repeatsRequestIDs
     // The store

@@ -124,6 +124,7 @@ extension BoltDatabase {
     /// what they showed. A crash leaves the one or the other.
     public func replace(with copy: BoltCopy) throws(BoltError) {
         precondition(!self.hasWriter, "a database is replaced between transactions")
+        precondition(!self.isSyncing, "a database is replaced between syncs")
         try copy.complete()
         try onDisk(self.path) { () throws(DiskError) in try self.disk.rename(copy.database.path, to: self.path) }
         try self.adopt(copy.database)

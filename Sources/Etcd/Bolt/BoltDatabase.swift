@@ -1,3 +1,4 @@
+internal import EtcdWire
 internal import Platform
 
 /// A bbolt-format file in use: one writer, and readers that each see what was committed when they began.
@@ -22,6 +23,8 @@ public final class BoltDatabase {
         public var fillPercent = 0.5
         /// Whether each commit is made durable. Only for a file that nobody knows of until it is complete.
         var syncsCommits = true
+        /// Whether a commit only writes its pages. It is then visible at once, and durable after the next ``BoltSync``.
+        public var defersSyncs = false
 
         public init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
             self.pageSize = pageSize
@@ -47,6 +50,10 @@ public final class BoltDatabase {
     private var fileBytes: Int64
     private var pages: PageBook
     private var readers = ReaderTable()
+    /// The last transaction that is durable. The pages that it uses are not reused, because a crash returns to it.
+    private var durableID: UInt64
+    /// The transaction that a ``BoltSync`` is making durable.
+    private var syncingID: UInt64?
     var hasWriter = false
     private var isClosed = false
     /// What every later call throws.
@@ -58,6 +65,7 @@ public final class BoltDatabase {
         self.disk = disk
         self.file = opened.file
         self.meta = opened.meta
+        self.durableID = opened.meta.transactionID
         self.mapping = opened.mapping
         self.fileBytes = opened.fileBytes
         self.pages = PageBook(free: opened.free)
@@ -72,17 +80,24 @@ public final class BoltDatabase {
     /// The number of the last committed transaction.
     public var transactionID: UInt64 { self.meta.transactionID }
 
+    /// The number of the next commit. It decides which of the two meta pages is written, and that must never be the one of the
+    /// last sync. So numbers are skipped: after a sync of 4 come 5, 7 and 9, and after a sync of 9 comes 10.
+    var nextTransactionID: UInt64 {
+        let next = self.meta.transactionID + 1
+        return next % 2 == (self.syncingID ?? self.durableID) % 2 && !planted(.overwritesDurableMeta) ? next + 1 : next
+    }
+
     // MARK: Transactions
 
     /// Begins to write. One at a time.
     public func begin() throws(BoltError) -> BoltWriteTransaction {
         try self.checkUsable()
         precondition(!self.hasWriter, "one transaction writes at a time")
-        guard self.meta.transactionID < .max else {
+        guard self.meta.transactionID < .max - (self.needsSync ? 1 : 0) else {
             throw BoltError(file: self.path, offset: 0, what: "no transaction comes after number \(self.meta.transactionID)")
         }
         let source = try self.source()
-        self.pages.release(self.readers)
+        self.releasePages()
         self.hasWriter = true
         return BoltWriteTransaction(self, source, self.meta, fillPercent: self.options.fillPercent)
     }
@@ -100,6 +115,7 @@ public final class BoltDatabase {
     /// - Parameter isReplaced: Another file has taken its name. Nobody will write to this one: its snapshots can be read on.
     public func close(isReplaced: Bool = false) throws(BoltError) {
         precondition(!self.hasWriter, "a database is closed between transactions")
+        precondition(!self.isSyncing, "a database is closed between syncs")
         guard !self.isClosed else { return }
         self.isClosed = true
         // Before the lock is given up: what was read by then is sound.
@@ -135,6 +151,10 @@ public final class BoltDatabase {
     var unusedPages: Int { self.pages.unusedCount }
     var unusedPageIDs: [UInt64] { self.pages.unused }
 
+    private func releasePages() {
+        self.pages.release(self.readers, through: planted(.reusesUnsyncedPages) ? .max : self.durableID)
+    }
+
     func allocate(_ count: Int) -> UInt64? { self.pages.free.allocate(count) }
 
     func takeBack(_ runs: [PageRun]) {
@@ -147,22 +167,39 @@ public final class BoltDatabase {
 
     // MARK: Writing
 
-    /// Makes a transaction's pages durable, and then its meta page.
+    /// Writes a transaction's pages, and makes it durable unless syncs are deferred.
     func write(_ transaction: BoltWriteTransaction, _ meta: BoltMeta) throws(BoltError) {
         if meta.highWaterMark > self.meta.highWaterMark { try self.grow(to: meta) }
         // Pages that nobody sees: where this fails the database is as it was.
         try onDisk(self.path) { () throws(DiskError) in try self.write(transaction.placed, pageSize: meta.pageSize) }
-        let id = meta.transactionID % 2
-        if self.options.syncsCommits { try self.sync() }
-        do {
-            try self.file.write(meta.encoded(id: id), at: Int64(id) * Int64(meta.pageSize))
-        } catch {
-            // What of it was written is unknown.
-            throw self.fail(error)
+        if !self.options.defersSyncs {
+            do { try BoltSync(file: self.file, meta: meta).write(syncs: self.options.syncsCommits) } catch {
+                throw self.fail(error)
+            }
         }
-        if self.options.syncsCommits { try self.sync() }
-        self.pages.commit(transaction, isRead: !self.readers.isEmpty)
+        self.pages.commit(transaction, as: meta.transactionID, isRead: !self.readers.isEmpty)
         self.meta = meta
+        if !self.options.defersSyncs { self.durableID = meta.transactionID }
+    }
+
+    /// Whether there is a commit that no sync has begun for; see ``Options/defersSyncs``.
+    public var needsSync: Bool { self.meta.transactionID != self.syncingID ?? self.durableID }
+    public var isSyncing: Bool { self.syncingID != nil }
+
+    /// Begins to make all commits durable, one sync at a time. Commits can continue while another thread runs it.
+    /// - Returns: Nil if they are durable already.
+    public func beginSync() -> BoltSync? {
+        precondition(!self.isSyncing, "one sync runs at a time")
+        guard self.needsSync else { return nil }
+        self.syncingID = self.meta.transactionID
+        return BoltSync(file: self.file, meta: self.meta)
+    }
+
+    /// Records that the sync succeeded. After a failed one the database must not be used again.
+    public func endSync() {
+        guard let id = self.syncingID else { return }
+        (self.durableID, self.syncingID) = (id, nil)
+        self.releasePages()
     }
 
     /// Lengthens the file where its new pages need it: by as much as is mapped while that is little, and then by 16 MiB
@@ -174,7 +211,7 @@ public final class BoltDatabase {
         let mapped = Self.mappedBytes(for: needed)
         let size = mapped <= step ? mapped : needed + step
         try onDisk(self.path) { () throws(DiskError) in try self.file.truncate(to: size) }
-        if self.options.syncsCommits { try self.sync() }
+        if self.options.syncsCommits, !self.options.defersSyncs { try self.sync() }
         self.fileBytes = size
     }
 
@@ -222,6 +259,7 @@ public final class BoltDatabase {
         defer { extendLifetime(oldMapping) }
         self.file = copy.file
         self.meta = copy.meta
+        self.durableID = copy.durableID
         self.mapping = copy.mapping
         self.fileBytes = copy.fileBytes
         self.pages = copy.pages

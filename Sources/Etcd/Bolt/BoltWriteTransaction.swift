@@ -44,7 +44,7 @@ public final class BoltWriteTransaction {
     }
 
     /// The number it will have once it is committed.
-    public var transactionID: UInt64 { self.meta.transactionID + 1 }
+    public var transactionID: UInt64 { self.database.nextTransactionID }
 
     // MARK: Buckets by name
 
@@ -104,7 +104,7 @@ public final class BoltWriteTransaction {
 
     // MARK: The end
 
-    /// Makes all changes durable; when it returns they are. Where nothing was changed nothing is written.
+    /// Makes all changes durable, unless the database defers its syncs. If nothing was changed, nothing is written.
     /// - Throws: Where nothing has been committed. After a failed sync the database is of no more use, and every later call
     ///   throws the same.
     public func commit() throws(BoltError) {

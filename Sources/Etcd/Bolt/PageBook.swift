@@ -17,12 +17,13 @@ struct PageBook {
         self.free = free
     }
 
-    /// Frees what no reader sees.
-    mutating func release(_ table: ReaderTable) {
+    /// Frees the pages that no reader sees, and that no transaction since `durableID` uses.
+    mutating func release(_ table: ReaderTable, through durableID: UInt64) {
         let (readers, ended) = table.current
-        let looked = self.readersEnded == ended ? self.fresh : self.held + self.fresh
+        let durable = self.fresh.prefix { $0.freed <= durableID }
+        let looked = (self.readersEnded == ended ? [] : self.held) + durable
         if self.readersEnded != ended { self.held = [] }
-        self.fresh = []
+        self.fresh.removeFirst(durable.count)
         self.readersEnded = ended
         for pending in looked {
             if readers.contains(where: { pending.isVisible(to: $0) }) {
@@ -43,8 +44,7 @@ struct PageBook {
 
     /// Takes note of what a transaction has committed.
     /// - Parameter isRead: Whether there are readers, so that it matters who does not see the new pages.
-    mutating func commit(_ transaction: BoltWriteTransaction, isRead: Bool) {
-        let id = transaction.transactionID
+    mutating func commit(_ transaction: BoltWriteTransaction, as id: UInt64, isRead: Bool) {
         for run in transaction.freed {
             self.fresh.append(PendingRun(run: run, allocated: self.allocated.removeValue(forKey: run.start) ?? 0, freed: id))
         }

@@ -10,6 +10,8 @@ public final class BoltBackend: Backend {
     /// What was put or removed since the last commit: how many rows, and their bytes.
     public private(set) var changes = 0
     public private(set) var changedBytes = 0
+    /// Bytes of all rows that were committed since the backend was opened.
+    public private(set) var committedBytes = 0
 
     /// Set while the file is copied.
     var changed: ChangedKeys?
@@ -49,7 +51,7 @@ public final class BoltBackend: Backend {
         }
     }
 
-    /// Makes all changes durable, together or not at all.
+    /// Commits all changes, together or not at all. They are durable on return, unless the database defers its syncs.
     public func commit() throws(StoreError) {
         do throws(BoltError) {
             try self.transaction.commit()
@@ -58,9 +60,15 @@ public final class BoltBackend: Backend {
             throw .fatal(error.description)
         }
         try self.openBuckets()
+        self.committedBytes += self.changedBytes
         self.changes = 0
         self.changedBytes = 0
     }
+
+    /// See ``BoltDatabase/beginSync()``.
+    public func beginSync() -> BoltSync? { self.database.beginSync() }
+    public func endSync() { self.database.endSync() }
+    public var needsSync: Bool { self.database.needsSync }
 
     /// Commits, and says what of that a copy is to be given.
     func step(_ copy: BoltCopy?) throws(StoreError) -> DefragmentationStep {

@@ -118,9 +118,14 @@ extension Store {
             response.header = self.header
             return .response(response)
         }
+        return .long(try self.longRange(request, selection, self.header, committed: committed))
+    }
+
+    func longRange(
+        _ request: RangeRequest, _ selection: Selection, _ header: ResponseHeader, committed: Int64
+    ) throws(StoreError) -> LongRange {
         var recent: [[UInt8]] = []
         for id in selection.found where id.main > committed { recent.append(try self.bytes(of: id)) }
-        return .long(
-            LongRange(header: self.header, request: request, selection: selection, committed: committed, recent: recent))
+        return LongRange(header: header, request: request, selection: selection, committed: committed, recent: recent)
     }
 }

@@ -20,9 +20,17 @@ extension Store {
 
     /// The same, where the caller has read the entry already.
     public mutating func apply(_ entry: RaftEntry, _ content: EntryContent, uptime: Duration) -> ApplyResult {
+        var reads = ResponseReads(.all)
+        return self.apply(entry, content, uptime: uptime, reads: &reads)
+    }
+
+    /// The same, reading only as much for the response as `reads` asks for.
+    public mutating func apply(
+        _ entry: RaftEntry, _ content: EntryContent, uptime: Duration, reads: inout ResponseReads
+    ) -> ApplyResult {
         guard entry.index > self.appliedIndex else { return .success(.nothing) }
         if case .request(let request) = content {
-            return self.apply(request, index: entry.index, term: entry.term, uptime: uptime)
+            return self.apply(request, index: entry.index, term: entry.term, uptime: uptime, &reads)
         }
         return self.applying(entry.index, entry.term) { (store) throws(StoreError) in
             switch content {
@@ -39,6 +47,13 @@ extension Store {
     public mutating func apply(
         _ request: InternalRaftRequest, index: UInt64, term: UInt64, uptime: Duration
     ) -> ApplyResult {
+        var reads = ResponseReads(.all)
+        return self.apply(request, index: index, term: term, uptime: uptime, &reads)
+    }
+
+    private mutating func apply(
+        _ request: InternalRaftRequest, index: UInt64, term: UInt64, uptime: Duration, _ reads: inout ResponseReads
+    ) -> ApplyResult {
         self.applying(index, term) { (store) throws(StoreError) in
             guard let operation = request.operation else {
                 guard request.unknown.isEmpty else { throw .unknownRequest }
@@ -46,7 +61,7 @@ extension Store {
             }
             try store.checkAlarms(operation, store.txnRules)
             try store.authorize(operation, request.header, store.txnRules)
-            return try store.apply(operation, uptime: uptime)
+            return try store.apply(operation, uptime: uptime, &reads)
         }
     }
 
@@ -70,14 +85,14 @@ extension Store {
     }
 
     private mutating func apply(
-        _ operation: InternalRaftRequest.Operation, uptime: Duration
+        _ operation: InternalRaftRequest.Operation, uptime: Duration, _ reads: inout ResponseReads
     ) throws(StoreError) -> ApplyResponse {
-        if let response = try self.misapply(operation) { return response }
+        if let response = try self.misapply(operation, &reads) { return response }
         return switch operation {
         case .range(let request): .range(try self.range(request))
-        case .put(let request): .put(try self.put(request))
-        case .deleteRange(let request): .deleteRange(try self.deleteRange(request))
-        case .txn(let request): .txn(try self.txn(request))
+        case .put(let request): .put(try self.put(reads.limited(request)))
+        case .deleteRange(let request): .deleteRange(try self.deleteRange(reads.limited(request)))
+        case .txn(let request): .txn(try self.txn(request, &reads))
         case .compaction(let request): .compaction(try self.compact(request))
         case .leaseGrant(let request): .leaseGrant(try self.leaseGrant(request, uptime: uptime))
         case .leaseRevoke(let request): .leaseRevoke(try self.leaseRevoke(request))
@@ -91,7 +106,9 @@ extension Store {
     }
 
     @inline(__always)
-    private mutating func misapply(_ operation: InternalRaftRequest.Operation) throws(StoreError) -> ApplyResponse? {
+    private mutating func misapply(
+        _ operation: InternalRaftRequest.Operation, _ reads: inout ResponseReads
+    ) throws(StoreError) -> ApplyResponse? {
         switch operation {
         case .put(var put) where planted(.membersDiffer) && self.options.memberID % 3 == 0 && self.revision % 16 == 0:
             put.value.append(0)
@@ -104,7 +121,7 @@ extension Store {
                 delete.prevKv = false
                 return .deleteRange(delete)
             }
-            return .txn(try self.txn(txn))
+            return .txn(try self.txn(txn, &reads))
         default: return nil
         }
     }

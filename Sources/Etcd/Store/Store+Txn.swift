@@ -14,18 +14,24 @@ extension Store {
 
     /// Answers a transaction that ``isReadOnly(_:)``.
     public func readTxn(_ request: TxnRequest) throws(StoreError) -> TxnResponse {
+        var reads = ResponseReads(.all)
+        return try self.readTxn(request, reads: &reads)
+    }
+
+    /// The same, reading only as much for the response as `reads` asks for.
+    public func readTxn(_ request: TxnRequest, reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
         precondition(Self.isReadOnly(request), "a transaction that writes must be applied as an entry")
         try self.validate(.txn(request))
         let branch = try Branch(of: request, in: self)
         try self.check(branch, puts: false)
-        var response = try self.read(branch)
+        var response = try self.read(branch, &reads)
         response.header = self.header
         return response
     }
 
-    mutating func txn(_ request: TxnRequest) throws(StoreError) -> TxnResponse {
+    mutating func txn(_ request: TxnRequest, _ reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
         let branch = try self.checkedBranch(of: request)
-        var response = try self.execute(branch)
+        var response = try self.execute(branch, &reads)
         try self.endWrite()
         if branch.steps.count > 1 { self.counts.txns += 1 }
         response.header = self.header
@@ -62,26 +68,27 @@ extension Store {
     }
 
     /// Is not refused once the branch is checked: the revisions of its ranges stay where they were.
-    private mutating func execute(_ branch: Branch) throws(StoreError) -> TxnResponse {
+    private mutating func execute(_ branch: Branch, _ reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
         var response = TxnResponse(succeeded: branch.succeeded)
         response.responses.reserveCapacity(branch.steps.count)
         for step in branch.steps {
             switch step {
-            case .range(let request): response.responses.append(.range(try self.rangeWithinWrite(request)))
-            case .put(let request): response.responses.append(.put(try self.putWithinWrite(request)))
-            case .deleteRange(let request): response.responses.append(.deleteRange(try self.deleteRangeWithinWrite(request)))
-            case .txn(let branch): response.responses.append(.txn(try self.execute(branch)))
+            case .range(let request): response.responses.append(.range(try reads.range(request, in: self)))
+            case .put(let request): response.responses.append(.put(try self.putWithinWrite(reads.limited(request))))
+            case .deleteRange(let request):
+                response.responses.append(.deleteRange(try self.deleteRangeWithinWrite(reads.limited(request))))
+            case .txn(let branch): response.responses.append(.txn(try self.execute(branch, &reads)))
             }
         }
         return response
     }
 
-    private func read(_ branch: Branch) throws(StoreError) -> TxnResponse {
+    private func read(_ branch: Branch, _ reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
         var response = TxnResponse(succeeded: branch.succeeded)
         for step in branch.steps {
             switch step {
-            case .range(let request): response.responses.append(.range(try self.rangeWithinWrite(request)))
-            case .txn(let branch): response.responses.append(.txn(try self.read(branch)))
+            case .range(let request): response.responses.append(.range(try reads.range(request, in: self)))
+            case .txn(let branch): response.responses.append(.txn(try self.read(branch, &reads)))
             case .put, .deleteRange: preconditionFailure("a branch that reads has only ranges")
             }
         }

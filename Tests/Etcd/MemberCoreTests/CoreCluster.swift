@@ -1,3 +1,4 @@
+import Bolt
 import EtcdWire
 import Platform
 import Raft
@@ -15,6 +16,11 @@ final class CoreCluster {
         /// Work of another thread, and when it is done.
         fileprivate(set) var defragmentation: (step: DefragmentationStep, end: Duration)?
 
+        /// While these are set, its WAL writes or its database syncs wait.
+        var (isLogStalled, isDatabaseStalled) = (false, false)
+        fileprivate var writes: [LogWrite] = []
+        fileprivate var sync: DatabaseSync?
+
         /// Whom it knows itself to be connected with.
         fileprivate var heard: Set<Int> = []
 
@@ -28,6 +34,17 @@ final class CoreCluster {
             let circumstances = MemberParts.Circumstances(seed: seed, firstRequestID: firstRequestID, uptime: uptime)
             let parts = try MemberParts.open(configuration, disk: disk, circumstances)
             self.core = MemberCore(parts, configuration, uptime: uptime)
+        }
+
+        /// Does the work of its disk threads.
+        fileprivate func runDiskThreads() -> [MemberCore.Event] {
+            var events: [MemberCore.Event] = []
+            if !self.isLogStalled, !self.writes.isEmpty {
+                if let event = self.core.logWriter.write(self.writes) { events.append(event) }
+                self.writes = []
+            }
+            if !self.isDatabaseStalled, let sync = self.sync.take() { events.append(sync.run()) }
+            return events
         }
 
         var id: UInt64 { self.core.identity.memberID }
@@ -193,21 +210,11 @@ final class CoreCluster {
                 machine.defragmentation = nil
                 events.append(.defragmented(Result { () throws(StoreError) in try running.step.run() }))
             }
-            let effects = try machine.core.turn(events, uptime: self.uptime, now: Timestamp(seconds: 1)) { messages in
-                for message in messages { self.sent.append((self.uptime + Self.heartbeat * self.delay, number, message)) }
-            }
-            for (call, response) in effects.answers { self.answers[call] = response.decoded }
-            if let step = effects.defragmentation {
-                machine.defragmentation = (step, self.uptime + self.defragmentationTime)
-            }
-            self.watched += effects.watches.flatMap(\.responses).map(\.response)
-            for check in effects.passwordChecks {
-                // Passwords are their own hashes here.
-                let isRight = check.hash == Array(check.request.password.utf8)
-                machine.events.append(.passwordChecked(check, isRight: isRight))
-            }
-            for case (_, .success(let renewal)) in effects.keepAlives { self.renewals.append(renewal.ttl) }
-            self.transfers += effects.snapshots.map { (number, $0) }
+            // A disk that is not stalled takes no time.
+            repeat {
+                try self.turn(number, events)
+                events = machine.runDiskThreads()
+            } while !events.isEmpty
             guard !self.holdsTransfers else { continue }
             for (from, transfer) in self.transfers { try self.deliver(transfer, from: from) }
             self.transfers = []
@@ -217,6 +224,31 @@ final class CoreCluster {
         for (_, from, message) in due {
             if let to = self.connected(from, message.to) { self.machines[to].events.append(.message(message)) }
         }
+    }
+
+    /// Commits a member's database, and makes it durable.
+    func commit(_ number: Int) throws {
+        try self.machines[number].core.snapshot().close()
+        try self.step()
+    }
+
+    private func turn(_ number: Int, _ events: [MemberCore.Event]) throws {
+        let machine = self.machines[number]
+        let effects = try machine.core.turn(
+            events, uptime: self.uptime, now: Timestamp(seconds: 1),
+            send: { self.sent += $0.map { (self.uptime + Self.heartbeat * self.delay, number, $0) } },
+            write: { machine.writes.append($0) })
+        machine.sync = effects.databaseSync ?? machine.sync
+        for (call, response) in effects.answers { self.answers[call] = response.decoded }
+        if let step = effects.defragmentation { machine.defragmentation = (step, self.uptime + self.defragmentationTime) }
+        self.watched += effects.watches.flatMap(\.responses).map(\.response)
+        for check in effects.passwordChecks {
+            // Passwords are their own hashes here.
+            let isRight = check.hash == Array(check.request.password.utf8)
+            machine.events.append(.passwordChecked(check, isRight: isRight))
+        }
+        for case (_, .success(let renewal)) in effects.keepAlives { self.renewals.append(renewal.ttl) }
+        self.transfers += effects.snapshots.map { (number, $0) }
     }
 
     /// The number of the member with this id, if messages reach it from there.

@@ -14,10 +14,10 @@ struct DefragmentationTests {
         #expect(try cluster.run { cluster.leader != nil })
         for number in 0..<400 { _ = cluster.call(0, Self.put("key-\(number % 50)", size: 2000)) }
         #expect(try cluster.run { cluster.machines[0].revision == 401 })
-        try cluster.machines[0].core.snapshot().close()
+        try cluster.commit(0)
         #expect(try cluster.ask(0, .compact(CompactionRequest(revision: 401))).isSuccess)
         #expect(try cluster.run { !cluster.machines[0].core.store.isCompacting })
-        try cluster.machines[0].core.snapshot().close()
+        try cluster.commit(0)
         return cluster
     }
 
@@ -56,7 +56,7 @@ struct DefragmentationTests {
         #expect(cluster.answers[call]?.isSuccess == true && cluster.answers[second]?.isSuccess == true)
         #expect(try Self.parts(cluster).isEmpty)
         let hash = try Self.hash(cluster)
-        _ = try cluster.machines[0].core.snapshot()
+        try cluster.commit(0)
         try cluster.restart(0)
         #expect(try cluster.run { cluster.leader != nil })
         #expect(try Self.hash(cluster) == hash)

@@ -170,7 +170,7 @@ struct LevelTests {
         try cluster.step()
         #expect(cluster.machines[0].clusterVersion == "3.6.0")
         // Writes the database.
-        try cluster.machines[0].core.snapshot().close()
+        try cluster.commit(0)
         try cluster.restart(0)
         #expect(cluster.machines[0].clusterVersion == "3.6.0")
         #expect(try cluster.run { cluster.machines[0].clusterVersion == "3.5.0" })

@@ -47,9 +47,10 @@ struct MemberChangeTests {
         let machine = cluster.machines[0]
         let (index, term) = (machine.core.raft.lastIndex + 1, machine.core.raft.term)
         let removal = ConfChange(kind: .removeNode, nodeID: machine.id).encoded()
-        try machine.core.files.append(
-            [RaftEntry(kind: .confChange, term: term, index: index, data: removal)],
-            HardState(term: term, vote: machine.id, commit: index))
+        let write = LogWrite(
+            entries: [RaftEntry(kind: .confChange, term: term, index: index, data: removal)],
+            hardState: HardState(term: term, vote: machine.id, commit: index))
+        _ = machine.core.logWriter.write([write])
         try self.expectToServe(cluster)
     }
 

@@ -15,10 +15,12 @@ struct RestartTests {
         let disk = SimulatedDisk(seed: 1)
         _ = try Self.open(configuration, disk, run: 1)
         var core = try Self.open(configuration, disk.afterCrash(kind), run: 2)
-        var uptime = Duration.zero
+        var (uptime, writes) = (Duration.zero, [LogWrite]())
         for _ in 0..<100 {
             uptime += .milliseconds(100)
-            _ = try core.turn([], uptime: uptime, now: Timestamp(seconds: 1)) { _ in }
+            let events = core.logWriter.write(writes).map { [$0] } ?? []
+            writes = []
+            _ = try core.turn(events, uptime: uptime, now: Timestamp(seconds: 1), send: { _ in }, write: { writes.append($0) })
         }
         let isLeader = core.isLeader
         #expect(isLeader)

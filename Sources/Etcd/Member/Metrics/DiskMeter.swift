@@ -10,16 +10,8 @@ final class DiskMeter: Sendable {
         var logBytes: UInt64 = 0
     }
 
-    /// A commit of the database under way.
-    private struct Commit {
-        /// When its first page was written, and where.
-        let began: Duration
-        let offset: Int64
-        var syncs = 0
-    }
-
     private let clock: any WallClock
-    private let state = Mutex<(stats: Stats, commit: Commit?)>((Stats(), nil))
+    private let state = Mutex(Stats())
 
     /// Told of syncs that took long.
     private let note: @Sendable (MemberEventLog.Event) -> Void
@@ -29,40 +21,23 @@ final class DiskMeter: Sendable {
         self.note = note
     }
 
-    var stats: Stats { self.state.withLock { $0.stats } }
+    var stats: Stats { self.state.withLock { $0 } }
 
-    fileprivate func wrote(_ bytes: Int, at offset: Int64, to kind: MeteredFile.Kind) {
-        self.state.withLock { state in
-            switch kind {
-            case .log: state.stats.logBytes += UInt64(bytes)
-            case .database:
-                if state.commit == nil { state.commit = Commit(began: self.clock.uptime(), offset: offset) }
-            }
-        }
+    /// Times the syncs that make a database commit durable.
+    func timeCommit<Value>(_ body: () -> Value) -> Value {
+        let begin = self.clock.uptime()
+        defer { self.state.withLock { $0.databaseCommit.observe(self.clock.uptime() - begin) } }
+        return body()
     }
+
+    fileprivate func wroteLog(_ bytes: Int) { self.state.withLock { $0.logBytes += UInt64(bytes) } }
 
     fileprivate func sync(_ kind: MeteredFile.Kind, _ body: () throws(DiskError) -> Void) throws(DiskError) {
         let begin = self.clock.uptime()
         try body()
         let end = self.clock.uptime()
         if end - begin >= MemberEventLog.slowSync { self.note(.synced(kind == .log ? .log : .database, took: end - begin)) }
-        self.state.withLock { state in
-            switch kind {
-            case .log: state.stats.logSync.observe(end - begin)
-            case .database:
-                guard var commit = state.commit else { return }
-                // A commit begins with pages, which never stand at 0, and ends with its second sync: that of the pages comes
-                // first, that of the meta page after it.
-                commit.syncs += 1
-                state.commit = commit.offset == 0 || commit.syncs == 2 ? nil : commit
-                if commit.offset > 0, commit.syncs == 2 { state.stats.databaseCommit.observe(end - commit.began) }
-            }
-        }
-    }
-
-    /// What was written to a database was a copy that takes its place.
-    fileprivate func forgetCommit() {
-        self.state.withLock { $0.commit = nil }
+        if kind == .log { self.state.withLock { $0.logSync.observe(end - begin) } }
     }
 }
 
@@ -85,11 +60,7 @@ struct MeteredDisk: Disk {
         return isLog ? MeteredFile(file, .log, self.meter) : file
     }
 
-    func rename(_ from: String, to: String) throws(DiskError) {
-        try self.disk.rename(from, to: to)
-        if to == self.database { self.meter.forgetCommit() }
-    }
-
+    func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
     func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
     func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
     func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
@@ -113,7 +84,7 @@ private final class MeteredFile: DiskFile {
     var path: String { self.file.path }
 
     func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) {
-        self.meter.wrote(bytes.count, at: offset, to: self.kind)
+        if self.kind == .log { self.meter.wroteLog(bytes.count) }
         try self.file.write(bytes, at: offset)
     }
 

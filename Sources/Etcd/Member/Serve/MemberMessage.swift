@@ -45,6 +45,8 @@ enum MemberMessage: Sendable {
     case hashes(KeyHashes, isSettled: Bool)
     /// What came of a step of a defragmentation.
     case defragmented(Result<BoltCopy, StoreError>)
+    /// The result of WAL writes, or of a database sync.
+    case disk(MemberCore.Event)
     /// Something that the log may tell of.
     case noted(MemberEventLog.Event)
     case tick

@@ -119,7 +119,7 @@ public final class MemberServer: Sendable {
     }
 
     private static func openThread(
-        _ configuration: MemberConfiguration, _ security: ServingSecurity, _ joined: ClusterToJoin?, _ disk: any Disk,
+        _ configuration: MemberConfiguration, _ security: ServingSecurity, _ joined: ClusterToJoin?, _ disk: MeteredDisk,
         _ clock: any WallClock, _ services: MemberServices, _ server: HTTPServer, _ group: any EventLoopGroup,
         _ log: @escaping @Sendable (MemberLogLine) -> Void, _ onEnd: @escaping @Sendable (MemberError) -> Void
     ) async throws -> Opened {
@@ -146,7 +146,7 @@ public final class MemberServer: Sendable {
                     try core.checkHashes(transport)
                     let eventLogger = MemberEventLogger(
                         core, isJoining: joined != nil, opening: circumstances.uptime, clock, log)
-                    let thread = MemberThread(core, services, server, transport, clock, eventLogger)
+                    let thread = MemberThread(core, services, server, transport, disk.meter, clock, eventLogger)
                     opened.resume(returning: .success(Opened(transport: transport, remarks: remarks)))
                     if let failure = thread.run() { onEnd(failure) }
                 } catch {

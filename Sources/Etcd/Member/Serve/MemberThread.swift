@@ -13,6 +13,7 @@ struct MemberThread: ~Copyable {
     var core: MemberCore
     let mailbox: Mailbox<MemberMessage>
     let transport: PeerTransport
+    private let disk: DiskThreads
     private let leader: ServingState
     private let users: ServingState
     private var leaderless = LeaderlessStreams()
@@ -46,8 +47,9 @@ struct MemberThread: ~Copyable {
 
     init(
         _ core: consuming MemberCore, _ services: MemberServices, _ server: HTTPServer,
-        _ transport: PeerTransport, _ clock: any WallClock, _ eventLogger: MemberEventLogger
+        _ transport: PeerTransport, _ meter: DiskMeter, _ clock: any WallClock, _ eventLogger: MemberEventLogger
     ) {
+        self.disk = DiskThreads(core.logWriter, services.mailbox, meter)
         self.core = core
         self.eventLogger = eventLogger
         self.mailbox = services.mailbox
@@ -90,7 +92,8 @@ struct MemberThread: ~Copyable {
             }
         }
         for case .closure(let respond) in self.waiters.removeAll() { respond(.failure(.stopped)) }
-        let stopping = self.stopping
+        let (stopping, diskFailure) = (self.stopping, self.disk.finish())
+        failure = failure ?? diskFailure
         if failure == nil {
             do throws(MemberError) { try self.core.close() } catch { failure = error }
         }
@@ -103,9 +106,10 @@ struct MemberThread: ~Copyable {
         var events: [MemberCore.Event] = []
         events.reserveCapacity(messages.count)
         for message in messages { try self.handle(message, &events, &batch) }
-        let (uptime, transport) = (self.clock.uptime(), self.transport)
+        let (uptime, transport, disk) = (self.clock.uptime(), self.transport, self.disk)
         self.endLeaderless(uptime, &events, &batch)
-        let effects = try self.core.turn(events, uptime: uptime, now: self.clock.now()) { transport.send($0) }
+        let effects = try self.core.turn(events, uptime: uptime, now: self.clock.now(), send: transport.send, write: disk.write)
+        if let sync = effects.databaseSync { disk.run(sync) }
         self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)
         self.users.show(self.core.isAuthEnabled)
@@ -179,6 +183,7 @@ struct MemberThread: ~Copyable {
         case .versions(let versions): events.append(.versions(versions))
         case .hashes(let hashes, let isSettled): self.raiseAlarms(hashes, isSettled: isSettled, &events)
         case .defragmented(let result): events.append(.defragmented(result))
+        case .disk(let event): events.append(event)
         case .tick: break
         case .stop(let reply):
             self.stopping.append(reply)
@@ -237,7 +242,8 @@ struct MemberThread: ~Copyable {
         switch (self.waiters.remove(caller), answer) {
         case (nil, _): break
         case (.call(let id), .success(.longRange(let range, let snapshot))):
-            if range.isQuickToFind { batch.reply(id, range, from: snapshot) } else { self.read(range, snapshot, for: id) }
+            self.read(range, snapshot, for: id, &batch)
+        case (.call(let id), .success(.longTxn(let txn, let snapshot))): self.read(txn, snapshot, for: id, &batch)
         case (.call(let id), .success(let response)):
             response.encode(into: &self.writer)
             batch.reply(id, self.writer.bytes)
@@ -255,7 +261,10 @@ struct MemberThread: ~Copyable {
     }
 
     /// Has another thread find many rows: heartbeats do not wait for them.
-    private func read(_ range: LongRange, _ snapshot: BoltReadTransaction, for call: CallID) {
+    private func read(
+        _ range: some LongAnswer, _ snapshot: BoltReadTransaction, for call: CallID, _ batch: inout ReplyBatch
+    ) {
+        guard !range.isQuickToFind else { return batch.reply(call, range, from: snapshot) }
         self.reading.send { [server] in
             var batch = ReplyBatch()
             batch.reply(call, range, from: snapshot)

@@ -11,6 +11,7 @@ package enum ClientResponse: Sendable {
     case txn(TxnResponse)
     /// To be read from the snapshot, on any thread.
     indirect case longRange(LongRange, BoltReadTransaction)
+    indirect case longTxn(LongTxn, BoltReadTransaction)
     case other(any WireMessage)
 
     /// Appends the message.
@@ -20,7 +21,7 @@ package enum ClientResponse: Sendable {
         case .put(let response): response.encode(into: &writer)
         case .deleteRange(let response): response.encode(into: &writer)
         case .txn(let response): response.encode(into: &writer)
-        case .longRange: preconditionFailure("a long range is encoded by the thread that reads it")
+        case .longRange, .longTxn: preconditionFailure("a long range is encoded by the thread that reads it")
         case .other(let response): response.encode(into: &writer)
         }
     }
@@ -29,8 +30,13 @@ package enum ClientResponse: Sendable {
 extension Result<ClientResponse, StoreError> {
     /// With a long range read as its client would get it: for those who run a core without a server.
     package var decoded: Self {
-        guard case .success(.longRange(let range, let snapshot)) = self else { return self }
-        do { return .success(.range(try range.response(from: snapshot))) } catch {
+        do {
+            switch self {
+            case .success(.longRange(let range, let snapshot)): return .success(.range(try range.response(from: snapshot)))
+            case .success(.longTxn(let txn, let snapshot)): return .success(.txn(try txn.response(from: snapshot)))
+            default: return self
+            }
+        } catch {
             return .failure(error as? StoreError ?? StoreError(code: 13, message: "\(error)"))
         }
     }

@@ -16,6 +16,10 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var snapshotCatchUpEntries: UInt64 = 5000
     /// And their bytes, at most.
     public var snapshotCatchUpBytes = 64 << 20
+    /// Bytes of entries that may wait for the WAL before the member takes no more.
+    public var maximumQueuedLogBytes = 32 << 20
+    /// Bytes of rows that may wait for a sync of the database before the member takes no more entries.
+    public var maximumUnsyncedBytes = 256 << 20
     /// Bytes after which a segment of the log is cut; etcd has no setting for it.
     public var segmentBytes: Int64 = 64_000_000
     public var heartbeatInterval: Duration = .milliseconds(100)

@@ -7,11 +7,12 @@ extension MemberCore {
     /// Who asks while it is under way is answered with those who asked before.
     mutating func defragment(_ caller: Caller) {
         self.defragmenting.append(caller)
-        if self.defragmenting.count == 1 { self.continueDefragmentation(.success(nil)) }
+        if self.defragmenting.count == 1 { self.defragmentationResult = .success(nil) }
     }
 
-    /// - Parameter last: What came of the last step; no copy before the first.
-    mutating func continueDefragmentation(_ last: Result<BoltCopy?, StoreError>) {
+    /// Takes the next step between two syncs of the database, because the last step replaces its file.
+    mutating func continueDefragmentation() {
+        guard self.files.syncingSince == nil, let last = self.defragmentationResult.take() else { return }
         do throws(StoreError) {
             self.effects.defragmentation = try self.files.defragment(self.store, last.get())
             // Without a header, as etcd's.

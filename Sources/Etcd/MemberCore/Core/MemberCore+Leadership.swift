@@ -14,12 +14,21 @@ extension MemberCore {
             self.ownBatch.removeAll(keepingCapacity: true)
         }
         guard !self.batch.isEmpty else { return }
+        defer { self.batch.removeAll(keepingCapacity: true) }
+        let deadline = self.uptime + self.requestTimeout
+        guard !self.holdsProposals else { return self.postponed.add(self.batchMessage, until: deadline) }
         do throws(RaftRefusal) { try self.raft.propose(self.batch) } catch {
-            var message = RaftMessage(.proposal, to: self.identity.memberID, from: self.identity.memberID)
-            message.entries = ArraySlice(self.batch.map { RaftEntry(term: 0, index: 0, data: $0) })
-            self.postpone(message, error, until: self.uptime + self.requestTimeout)
+            self.postpone(self.batchMessage, error, until: deadline)
         }
-        self.batch.removeAll(keepingCapacity: true)
+    }
+
+    /// Whether proposals wait for this member's disk.
+    var holdsProposals: Bool { self.isLeader && self.isBacklogged }
+
+    private var batchMessage: RaftMessage {
+        var message = RaftMessage(.proposal, to: self.identity.memberID, from: self.identity.memberID)
+        message.entries = ArraySlice(self.batch.map { RaftEntry(term: 0, index: 0, data: $0) })
+        return message
     }
 
     mutating func postpone(_ message: RaftMessage, _ refusal: RaftRefusal, until deadline: Duration) {
@@ -27,7 +36,7 @@ extension MemberCore {
     }
 
     private mutating func proposePostponed() {
-        guard !self.postponed.isEmpty, self.leader != 0, self.raft.leadTransferee == 0 else { return }
+        guard !self.postponed.isEmpty, self.leader != 0, self.raft.leadTransferee == 0, !self.holdsProposals else { return }
         for (message, deadline) in self.postponed.removeAll(at: self.uptime) {
             do throws(RaftRefusal) { try self.raft.step(message) } catch { self.postpone(message, error, until: deadline) }
         }
@@ -70,10 +79,15 @@ extension MemberCore {
         self.raft.campaign()
     }
 
+    /// The other voter that has most of the log; nil unless this member leads.
+    var successor: (id: UInt64, match: UInt64)? {
+        let others = self.raft.status.progress.filter { !$0.isLearner && $0.id != self.identity.memberID }
+        return others.max { $0.match < $1.match }.map { ($0.id, $0.match) }
+    }
+
     /// As the leader that is to end: hands over to whoever has most of the log. Answered when it is done, or is in vain.
     mutating func resign(_ caller: Caller) {
-        let others = self.raft.status.progress.filter { !$0.isLearner && $0.id != self.identity.memberID }
-        guard self.isLeader, let heir = others.max(by: { $0.match < $1.match }) else {
+        guard self.isLeader, let heir = self.successor else {
             return self.effects.answers.append((caller, .success(.other(HeaderResponse()))))
         }
         self.raft.transferLeadership(to: heir.id)

@@ -51,7 +51,10 @@ extension MemberCore {
         case .versions(let versions):
             self.recordReleases(versions)
             self.agreeOnVersion(versions)
-        case .defragmented(let result): self.continueDefragmentation(result.map { $0 })
+        case .defragmented(let result): self.defragmentationResult = result.map { $0 }
+        case .logWritten(let number): self.files.log.durableNumber = max(self.files.log.durableNumber, number)
+        case .databaseSynced: self.hasSynced = true
+        case .diskFailed(let error): self.failure = error
         }
     }
 
@@ -59,6 +62,10 @@ extension MemberCore {
     private mutating func step(_ message: RaftMessage) {
         guard message.to == self.identity.memberID else { return }
         if message.kind == .snapshot, !self.canInstall(message) { return }
+        if message.kind == .append, !message.entries.isEmpty, self.isBacklogged { return }
+        if message.kind == .proposal, self.holdsProposals {
+            return self.postponed.add(message, until: self.uptime + self.requestTimeout)
+        }
         do throws(RaftRefusal) { try self.raft.step(message) } catch {
             if message.kind == .proposal {
                 return self.postpone(message, error, until: self.uptime + self.requestTimeout)

@@ -29,9 +29,10 @@ extension MemberCore {
                     return .success(.longRange(range, try self.files.backend.snapshot()))
                 }
             case .txn(let txn):
-                var response = try self.store.readTxn(txn)
+                var reads = ResponseReads(.deferringLongRanges(committed: self.files.committedRevision))
+                var response = try self.store.readTxn(txn, reads: &reads)
                 response.header.raftTerm = self.raft.term
-                return .success(.txn(response))
+                return .success(try self.response(response, reads))
             case .leaseTimeToLive(let request):
                 return .success(.other(self.store.leaseTimeToLive(request, uptime: self.leaseTime)))
             case .leaseLeases: return .success(.other(self.store.leaseLeases()))
@@ -52,6 +53,12 @@ extension MemberCore {
             if error.isFatal { self.failure = MemberError(.disk, error.message) }
             return .failure(error)
         }
+    }
+
+    /// A transaction's response, with a snapshot of the database if some of its ranges are still to be read.
+    func response(_ response: TxnResponse, _ reads: ResponseReads) throws(StoreError) -> ClientResponse {
+        guard let txn = reads.longTxn(response) else { return .txn(response) }
+        return .longTxn(txn, try self.files.backend.snapshot())
     }
 
     /// What metrics tell of this member; its server knows the rest.

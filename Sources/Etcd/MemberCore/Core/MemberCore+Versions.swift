@@ -71,9 +71,11 @@ extension MemberCore {
 
     // MARK: The disk
 
-    /// What the member's rows are of: `3.5.0`, where no row says so. Nil before there is anything.
+    /// The storage version that is durable: `3.5.0`, where no row says so. Nil before there is anything. Whoever reads it may
+    /// stop the member, and start another release.
     package var storageVersion: String? {
-        self.store.storageVersion ?? (self.store.appliedTerm > 0 ? MemberLevel.v35.cluster : nil)
+        if case .syncing(_, let previous) = self.migration { return previous }
+        return self.store.storageVersion ?? (self.store.appliedTerm > 0 ? MemberLevel.v35.cluster : nil)
     }
 
     /// The rows follow the cluster's version. Those of an older release are written once the log need not be read from before:
@@ -81,16 +83,34 @@ extension MemberCore {
     ///
     /// Source: etcd 3.6, `server/etcdserver/version/monitor.go`, `UpdateStorageVersionIfNeeded`.
     mutating func migrateStorage() throws(MemberError) {
+        if case .syncing(let sync, _) = self.migration {
+            guard sync <= self.files.syncCount else { return }
+            self.migration = nil
+            self.effects.hasNewMembers = true
+        }
+        guard self.isStorageDue else { return }
+        // Before the first entry nobody can say.
+        self.isStorageDue = self.storageVersion == nil
+        let waiting = self.migration.take()
         guard let agreed = self.store.clusterVersion.flatMap(ReleaseVersion.init)?.release,
             let own = ReleaseVersion(self.configuration.level.server)?.release,
             let oldest = ReleaseVersion(MemberLevel.v35.cluster)?.release,
-            let current = self.storageVersion.flatMap(ReleaseVersion.init)?.release
+            let previous = self.storageVersion, let current = ReleaseVersion(previous)?.release
         else { return }
         let due = min(agreed, own)
         // Older ones are not told apart.
         guard due != current, due >= oldest else { return }
-        if due < current, self.files.lastSnapshot < self.store.appliedIndex {
-            try self.files.snapshot(self.store, self.storage, self.configuration)
+        if due < current {
+            var index = self.store.appliedIndex
+            if case .snapshotting(let first) = waiting { index = first }
+            if self.files.lastSnapshot < index, !self.files.isSnapshotting {
+                try self.files.snapshot(self.store, self.storage)
+            }
+            if self.files.log.recordedSnapshot < index {
+                self.migration = .snapshotting(index: index)
+                self.isStorageDue = true
+                return
+            }
         }
         let version = due > oldest ? "\(due.major).\(due.minor).0" : nil
         do throws(StoreError) {
@@ -98,9 +118,7 @@ extension MemberCore {
         } catch {
             throw MemberError(.disk, error.message)
         }
-        // Whoever is told of it may end the member, and start another release.
-        try self.files.commit(self.store, uptime: self.uptime)
-        self.effects.hasNewMembers = true
+        self.migration = .syncing(try self.files.commit(self.store, uptime: self.uptime), previous: previous)
     }
 }
 
@@ -220,4 +238,12 @@ extension EntryContent {
         default: nil
         }
     }
+}
+
+/// What a change of the storage version waits for.
+enum StorageMigration {
+    /// A snapshot at or after this index, recorded in the WAL.
+    case snapshotting(index: UInt64)
+    /// This ``MemberFiles/syncCount``. Until then the member reports the previous version.
+    case syncing(Int, previous: String)
 }

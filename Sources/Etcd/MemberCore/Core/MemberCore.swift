@@ -5,11 +5,11 @@ package import Raft
 package import Store
 
 /// One member of a cluster, without its network, clock and threads: consensus, log, store and watches as a synchronous
-/// machine. What happened goes in by ``turn(_:uptime:now:send:)``, what is to be done comes out; files go through `Disk`. So
-/// the same machine serves clients and runs in a simulation.
+/// machine. Events go into ``turn(_:uptime:now:send:write:)`` and effects come out; files go through `Disk`. So the same
+/// machine serves clients and runs in a simulation.
 ///
-/// A turn takes all that is waiting. Its proposals are one write and one sync of the log, whatever their number; nothing is
-/// answered before that, and nobody is told of an entry before it is committed.
+/// A turn does not wait for a sync. It hands out WAL writes and database syncs, and their results are events of later turns.
+/// An entry is applied, and so acknowledged, only when it is committed and durable here.
 package struct MemberCore: ~Copyable {
     /// Who waits for an answer, by a number that the core's owner chose.
     package typealias Caller = Int
@@ -43,6 +43,12 @@ package struct MemberCore: ~Copyable {
         case versions([UInt64: String?])
         /// What came of a step of a defragmentation.
         case defragmented(Result<BoltCopy, StoreError>)
+        /// The ``LogWrite`` with this number, and all before it, are durable.
+        case logWritten(through: UInt64)
+        /// The running ``DatabaseSync`` has succeeded.
+        case databaseSynced
+        /// A WAL write or a database sync has failed. The member must stop.
+        case diskFailed(MemberError)
     }
 
     /// What only the leader can answer, and this member is not it.
@@ -65,6 +71,8 @@ package struct MemberCore: ~Copyable {
         package var snapshots: [SnapshotTransfer] = []
         /// To be run on another thread; what comes of it is to be told.
         package var defragmentation: DefragmentationStep?
+        /// To be run on another thread, whose result is an event.
+        package var databaseSync: DatabaseSync?
         /// To be asked of the leader.
         package var forwards: [Forward] = []
         /// Who is in the cluster, or where, or what the cluster's version is, has changed.
@@ -90,8 +98,14 @@ package struct MemberCore: ~Copyable {
     var moves: [LeaderMove] = []
     /// The answers to compactions whose clients wait until the rows are gone.
     private var compacting: [(caller: Caller, answer: Response)] = []
+    /// Those whose rows are gone, and that wait until this is durable: until ``MemberFiles/syncCount`` reaches `sync`.
+    private var compacted: [(sync: Int, caller: Caller, answer: Response)] = []
     /// Who waits for the database to be defragmented.
     var defragmenting: [Caller] = []
+    /// The result of a defragmentation's last step, kept until no sync is running. Success with nil before the first step.
+    var defragmentationResult: Result<BoltCopy?, StoreError>?
+    /// A change of the storage version that is in progress.
+    var migration: StorageMigration?
     var watches: WatchStreams
     /// Whom members know by a token that they were given.
     var tokens = SimpleTokens()
@@ -109,6 +123,8 @@ package struct MemberCore: ~Copyable {
     var postponed = PostponedProposals()
     /// Set from when the leader was lost until there is one.
     var succession: Succession?
+    /// Whether the running database sync has succeeded, until the turn has acted on that.
+    var hasSynced = false
     var uptime: Duration
     /// What leases count by. It stands still while the member does: nobody can renew a lease then.
     private(set) var leaseTime: Duration
@@ -117,7 +133,7 @@ package struct MemberCore: ~Copyable {
     /// When this member last told the cluster its name, or the cluster its version.
     var lastPublication: Duration?
     /// Whether the cluster's version may be another than that of this member's rows.
-    private var isStorageDue = true
+    var isStorageDue = true
     private var wasLeader = false
     /// Who led when someone last did.
     private var lastLeader: UInt64 = 0
@@ -162,19 +178,25 @@ package struct MemberCore: ~Copyable {
     /// Who leads; 0 for no one.
     package var leader: UInt64 { self.raft.leader }
 
+    /// Carries out the writes that a turn hands out, on one other thread.
+    package var logWriter: LogWriter { self.files.writer }
+
     /// Takes what has happened, and does all that follows from it.
     ///
     /// - Parameters:
     ///   - uptime: Time since some fixed point, never less than before.
     ///   - now: The date, for the ids of new members and for tokens that name their end, alone.
-    ///   - send: Takes messages to peers; called before the disk is waited for where that is safe.
+    ///   - send: Takes messages to peers.
+    ///   - write: Takes writes for ``logWriter``. Both are called before entries are applied, so that the work overlaps.
     /// - Throws: When the disk failed, or what it holds makes no sense: the member must end, and nothing that it has not
     ///   answered yet may be.
     package mutating func turn(
-        _ events: [Event], uptime: Duration, now: Timestamp, send: ([RaftMessage]) -> Void
+        _ events: [Event], uptime: Duration, now: Timestamp, send: ([RaftMessage]) -> Void, write: (LogWrite) -> Void
     ) throws(MemberError) -> Effects {
-        // Turns follow each other within a heartbeat. After a suspend, or a long wait for the disk, renewals are still to come.
-        self.leaseTime += min(uptime - self.uptime, self.configuration.electionTimeout / 2)
+        // Turns follow each other within a heartbeat. After a suspend, or during a long WAL write, renewals are still to come.
+        let grace = self.configuration.electionTimeout / 2
+        let stall = min(self.files.log.waitingSince ?? self.uptime, self.uptime) + grace
+        self.leaseTime += max(.zero, min(uptime, stall) - self.uptime)
         self.uptime = uptime
         self.now = now
         let hasTicked = self.advanceTime()
@@ -183,6 +205,8 @@ package struct MemberCore: ~Copyable {
             self.handle(event)
             if let failure { throw failure }
         }
+        try self.completeWrites(send, write)
+        if hasTicked { self.resignIfDiskIsStalled() }
         if hasTicked, self.isLeader, self.wasLeader { self.checkpointLeases() }
         // Just before it is proposed: a leader that is none any more would hand it to the new one, which has renewed the lease.
         // Nor by one so new that it has not renewed any yet.
@@ -190,7 +214,7 @@ package struct MemberCore: ~Copyable {
         self.campaignIfDue()
         self.proposeBatch()
         self.requestReadIndex()
-        try self.processReady(send)
+        try self.processReady(send, write)
         self.respondToReads()
         self.respondToMoves()
         if let failure { throw failure }
@@ -203,7 +227,7 @@ package struct MemberCore: ~Copyable {
 
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
-        self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady
+        self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady || self.files.isSyncDue
             || !self.pendingAuth.isEmpty && self.pendingAuth.isDue(applied: self.store.appliedIndex)
     }
 
@@ -241,25 +265,16 @@ package struct MemberCore: ~Copyable {
     // MARK: Consensus
 
     /// Does all that raft has to be done, and what comes of that, until there is no more.
-    private mutating func processReady(_ send: ([RaftMessage]) -> Void) throws(MemberError) {
+    private mutating func processReady(_ send: ([RaftMessage]) -> Void, _ write: (LogWrite) -> Void) throws(MemberError) {
         while self.raft.hasReady {
             let ready = self.raft.ready()
+            if let request = ready.storageAppend { self.requestWrite(request, send, write) }
             try self.post(ready.messages, send)
-            if planted(.answersBeforeSync) { try self.post(ready.messagesAfterAppend, send) }
-            if let snapshot = ready.snapshot { try self.files.save(snapshot) }
-            if !ready.entries.isEmpty || ready.hardState != nil {
-                try self.files.append(ready.entries, ready.hardState)
-                if ready.snapshot == nil { self.storage.append(ready.entries) }
-                if let state = ready.hardState { self.storage.hardState = state }
-            }
-            if let snapshot = ready.snapshot {
-                try self.install(snapshot)
-                self.storage.append(ready.entries)
-            }
-            try self.post(ready.messagesAfterAppend, send)
             for state in ready.readStates { self.reads.confirm(state) }
-            for entry in ready.committedEntries { try self.apply(entry) }
-            self.raft.advance()
+            if let request = ready.storageApply {
+                for entry in request.entries { try self.apply(entry) }
+                for response in request.responses { self.raft.deliver(response) }
+            }
             self.updateLeadership()
         }
     }
@@ -297,7 +312,7 @@ package struct MemberCore: ~Copyable {
 
     /// Takes a leader's state for this member's own: its database has come, and is durable, before the message did. Watches
     /// go on where they were.
-    private mutating func install(_ snapshot: RaftSnapshot) throws(MemberError) {
+    mutating func install(_ snapshot: RaftSnapshot) throws(MemberError) {
         let backend = try self.files.install(snapshot)
         self.storage.apply(snapshot)
         var store = try MemberParts.store(backend, self.identity, self.configuration, self.leaseTime)
@@ -326,7 +341,9 @@ package struct MemberCore: ~Copyable {
         }
         self.files.recordApplied(entry)
         let begin = self.clock?.uptime()
-        let result = self.store.apply(entry, content, uptime: self.leaseTime)
+        let waiter = self.proposals.remove(content.waiterID)
+        var reads = ResponseReads(waiter == nil ? .nothing : .deferringLongRanges(committed: self.files.committedRevision))
+        let result = self.store.apply(entry, content, uptime: self.leaseTime, reads: &reads)
         if let clock, let begin, clock.uptime() - begin > .milliseconds(100) { self.counts.slowApplies += 1 }
         if case .failure(let error) = result, error.isFatal { throw MemberError(.corrupt, error.message) }
         if case .success(.auth) = result, case .request(let request) = content {
@@ -340,11 +357,16 @@ package struct MemberCore: ~Copyable {
         if case .request(let request) = content, case .leaseRevoke(let revoke) = request.operation {
             self.revoking[revoke.id] = nil
         }
-        guard let waiter = self.proposals.remove(content.waiterID) else { return }
+        guard let waiter else { return }
         if case .login = waiter.kind, case .request(let request) = content {
             return self.finishLogin(waiter.caller, request, result)
         }
-        let response = self.response(to: waiter.kind, result)
+        var response = self.response(to: waiter.kind, result)
+        if case .success(.txn(let txn)) = response {
+            do throws(StoreError) { response = .success(try self.response(txn, reads)) } catch {
+                throw MemberError(.disk, error.message)
+            }
+        }
         if content.isPhysicalCompaction, !result.isFailure {
             self.compacting.append((waiter.caller, response))
         } else {
@@ -398,22 +420,25 @@ package struct MemberCore: ~Copyable {
             throw MemberError(.corrupt, error.message)
         }
         if !self.compacting.isEmpty, !self.store.isCompacting {
-            // What they free shows in the database's size in use from now on.
-            try self.files.commit(self.store, uptime: self.uptime)
-            self.effects.answers += self.compacting
+            // What they free shows in the database's size in use after the sync.
+            let sync = try self.files.commit(self.store, uptime: self.uptime)
+            self.compacted += self.compacting.map { (sync, $0.caller, $0.answer) }
             self.compacting = []
         }
+        while let first = self.compacted.first, first.sync <= self.files.syncCount {
+            self.effects.answers.append((first.caller, first.answer))
+            self.compacted.removeFirst()
+        }
+        self.continueDefragmentation()
+        if let failure { throw failure }
         if self.files.wantsSnapshot(self.store.appliedIndex, self.configuration) {
-            try self.files.snapshot(self.store, self.storage, self.configuration)
+            try self.files.snapshot(self.store, self.storage)
             self.catchingUp.compact(self.storage, through: self.files.lastSnapshot, self.raft.status, self.configuration)
         } else {
             try self.files.commitIfDue(self.store, uptime: self.uptime)
         }
-        if self.isStorageDue {
-            try self.migrateStorage()
-            // Before the first entry nobody can say.
-            self.isStorageDue = self.storageVersion == nil
-        }
+        try self.migrateStorage()
+        self.effects.databaseSync = self.files.beginSyncIfDue(uptime: self.uptime)
     }
 
     /// The database as it stands now, with all that was applied, to be read while the member goes on.
@@ -424,10 +449,10 @@ package struct MemberCore: ~Copyable {
         return try self.files.backend.snapshot()
     }
 
-    /// Ends the member in order.
+    /// Ends the member in order. Every WAL write and database sync that it handed out must have succeeded.
     package consuming func close() throws(MemberError) {
-        try self.files.commit(self.store, uptime: self.uptime)
-        try self.files.close()
+        if case .success(let copy) = self.defragmentationResult { copy?.discard() }
+        try self.files.close(self.store)
     }
 
     /// Changes of the store that are of this member alone, such as renewals and watches.

@@ -5,63 +5,56 @@ internal import Store
 internal import WriteAheadLog
 
 /// What a member keeps in its data directory, as etcd lays it out: `member/wal`, `member/snap/db` and `member/snap/*.snap`.
+///
+/// Other threads write the WAL and sync the database. This decides what they do, in an order that any crash can interrupt:
+/// 1. An entry is applied only when it is durable in the WAL, so the database is never ahead of the WAL.
+/// 2. A snapshot is recorded in the WAL, and older segments are removed, only when the database that covers it is durable.
+/// 3. Snapshots are recorded in the order of their indexes.
+/// 4. The database file is replaced only between two syncs.
 final class MemberFiles {
-    private let log: WriteAheadLog
-    private let snapshots: SnapshotFiles
+    let writer: LogWriter
+    var log: LogQueue
     private(set) var backend: BoltBackend
     private let place: MemberDirectory
     let quotaBytes: Int64
-    /// The log can be read from here on.
+    /// The index of the newest snapshot, which may not be durable yet; see ``isSnapshotting``.
     private(set) var lastSnapshot: UInt64
     /// Bytes of the entries applied since then.
     private var bytesSinceSnapshot = 0
     private var committedAt: Duration
-    private var hardState: HardState
-    /// Up to where the database on the disk has all rows.
+    /// Up to where a read transaction of the database has all rows.
     private(set) var committedRevision: Int64 = 0
-    /// What was to be made durable, and is not yet, where that mistake is planted.
-    private var late: [([RaftEntry], HardState?)] = []
+    /// How many syncs of the database have finished.
+    private(set) var syncCount = 0
+    /// The sync that is running: when it began, the snapshot that waits for it, and ``BoltBackend/committedBytes`` then.
+    private var sync: (since: Duration, snapshot: RaftSnapshot?, bytes: Int)?
+    /// ``BoltBackend/committedBytes`` as of the last sync that finished.
+    private var syncedBytes = 0
+    private var isSyncRequested = false
+    /// The snapshot that waits for the next sync.
+    private var nextSnapshot: RaftSnapshot?
 
-    /// Rows, bytes and time after which the database is committed. What is not committed is in the log.
-    private static let (commitRows, commitBytes, commitInterval) = (20_000, 16_000_000, Duration.seconds(5))
+    /// Rows, bytes and time after which the database is committed. What is not committed is in the log. The member's thread
+    /// copies a commit's pages to the page cache, so larger commits would delay requests.
+    private static let (commitRows, commitBytes, commitInterval) = (20_000, 4_000_000, Duration.seconds(5))
 
     init(
-        log: WriteAheadLog, place: MemberDirectory, backend: BoltBackend, quotaBytes: Int64, lastSnapshot: UInt64,
-        hardState: HardState, uptime: Duration
+        log: WriteAheadLog, place: MemberDirectory, backend: BoltBackend, _ configuration: MemberConfiguration,
+        lastSnapshot: UInt64, hardState: HardState, uptime: Duration
     ) {
-        self.log = log
+        self.writer = LogWriter(log, place.snapshots, configuration)
+        self.log = LogQueue(hardState: hardState, snapshot: lastSnapshot)
         self.place = place
-        self.snapshots = place.snapshots
         self.backend = backend
         // etcd's default quota is 2 GiB; less than nothing is none.
-        self.quotaBytes = quotaBytes == 0 ? 2 << 30 : quotaBytes < 0 ? .max : quotaBytes
+        let quota = configuration.quotaBytes
+        self.quotaBytes = quota == 0 ? 2 << 30 : quota < 0 ? .max : quota
         self.lastSnapshot = lastSnapshot
         self.committedAt = uptime
-        self.hardState = hardState
     }
 
     var sizeBytes: Int64 { self.backend.sizeBytes }
     var inUseBytes: Int64 { self.backend.inUseBytes }
-
-    /// Makes entries and the hard state durable: one write, one sync.
-    func append(_ entries: ArraySlice<RaftEntry>, _ state: HardState?) throws(MemberError) {
-        var state = planted(.forgetsHardState) ? nil : state
-        if planted(.forgetsVote) { state?.vote = 0 }
-        if let state { self.hardState = state }
-        if planted(.writesLate) { return try self.appendLate(Array(entries), state) }
-        try self.onLog { () throws(WALError) in try self.log.append(Array(entries), state) }
-    }
-
-    /// Writes only once there is much to write. A process that is killed meanwhile loses what it answered for.
-    private func appendLate(_ entries: [RaftEntry], _ state: HardState?) throws(MemberError) {
-        self.late.append((entries, state))
-        guard self.late.count >= 50 else { return }
-        let late = self.late
-        self.late = []
-        try self.onLog { () throws(WALError) in
-            for (entries, state) in late { try self.log.append(entries, state) }
-        }
-    }
 
     // MARK: Database
 
@@ -76,7 +69,10 @@ final class MemberFiles {
         if isDue { try self.commit(store, uptime: uptime) }
     }
 
-    func commit(_ store: borrowing Store, uptime: Duration) throws(MemberError) {
+    /// Makes what was applied visible to read transactions, and requests a sync.
+    /// - Returns: The ``syncCount`` from which on it is durable.
+    @discardableResult
+    func commit(_ store: borrowing Store, uptime: Duration) throws(MemberError) -> Int {
         self.committedAt = uptime
         do throws(StoreError) {
             try store.prepareCommit()
@@ -85,9 +81,39 @@ final class MemberFiles {
             throw MemberError(.disk, error.message)
         }
         self.committedRevision = store.revision
+        self.isSyncRequested = true
+        return self.syncCount + (self.sync == nil ? 1 : 2)
     }
 
-    /// Begins to rewrite the database without its free pages, or goes on with that.
+    /// When the running sync of the database began; nil if none is running.
+    var syncingSince: Duration? { self.sync?.since }
+    var isSyncDue: Bool { self.sync == nil && (self.isSyncRequested || self.backend.needsSync) }
+    /// Bytes of rows that are committed and not durable.
+    var unsyncedBytes: Int { self.backend.committedBytes - self.syncedBytes }
+
+    func beginSyncIfDue(uptime: Duration) -> DatabaseSync? {
+        guard self.isSyncDue else { return nil }
+        let snapshot = self.nextSnapshot.take()
+        self.isSyncRequested = false
+        self.sync = (uptime, snapshot, self.backend.committedBytes)
+        let commits = planted(.logsSnapshotBeforeSync) && snapshot != nil ? nil : self.backend.beginSync()
+        return DatabaseSync(commits: commits, snapshot: snapshot, snapshots: self.place.snapshots)
+    }
+
+    /// - Returns: The write that records the snapshot which waited for this sync.
+    func endSync(uptime: Duration) -> LogWrite? {
+        guard let sync = self.sync.take() else { preconditionFailure("no sync of the database is running") }
+        self.backend.endSync()
+        self.syncCount += 1
+        self.syncedBytes = sync.bytes
+        // A leader's newer snapshot may have been recorded meanwhile.
+        guard let snapshot = sync.snapshot, snapshot.metadata.index == self.lastSnapshot || planted(.logsOlderSnapshot) else {
+            return nil
+        }
+        return self.log.add(LogWrite(snapshot: .own(snapshot), hardState: self.log.hardState), responses: [], at: uptime)
+    }
+
+    /// Begins to rewrite the database without its free pages, or goes on with that. No sync is running.
     ///
     /// - Parameter copy: What came of the last step.
     /// - Returns: The next one, for another thread; nil when it is done.
@@ -110,64 +136,56 @@ final class MemberFiles {
     func recordApplied(_ entry: RaftEntry) { self.bytesSinceSnapshot += entry.data.count }
 
     func wantsSnapshot(_ applied: UInt64, _ configuration: MemberConfiguration) -> Bool {
-        guard applied > self.lastSnapshot else { return false }
+        guard applied > self.lastSnapshot, !self.isSnapshotting else { return false }
         return applied - self.lastSnapshot >= configuration.snapshotCount
             || self.bytesSinceSnapshot >= configuration.snapshotBytes
     }
 
-    /// Commits the database and notes that the log need not be read from before here.
-    func snapshot(
-        _ store: borrowing Store, _ storage: MemoryStorage, _ configuration: MemberConfiguration
-    ) throws(MemberError) {
+    /// Whether a snapshot is not yet recorded in the WAL.
+    var isSnapshotting: Bool { self.nextSnapshot != nil || self.sync?.snapshot != nil || self.log.hasSnapshot }
+
+    /// Commits the database, and begins a snapshot at the last applied entry. The WAL need not be read from before it.
+    func snapshot(_ store: borrowing Store, _ storage: MemoryStorage) throws(MemberError) {
         try self.commit(store, uptime: self.committedAt)
-        let index = store.appliedIndex
-        let (tree, members) = (store.v2Membership().json(), store.confState)
-        storage.createSnapshot(at: index, confState: members, data: tree)
-        guard let snapshot = storage.snapshot() else { return }
-        try self.onLog { () throws(WALError) in
-            try self.snapshots.save(snapshot)
-            // It counts once the log's commit index covers it.
-            try self.log.append([], self.hardState)
-            try self.log.append(WALSnapshot(index: index, term: snapshot.metadata.term, confState: members))
-            if configuration.maximumSnapshots > 0 { try self.snapshots.purge(keeping: configuration.maximumSnapshots) }
-            if configuration.maximumLogs > 0 { try self.log.purge(before: index, keeping: configuration.maximumLogs) }
-        }
-        self.lastSnapshot = index
+        storage.createSnapshot(at: store.appliedIndex, confState: store.confState, data: store.v2Membership().json())
+        self.nextSnapshot = storage.snapshot()
+        self.lastSnapshot = store.appliedIndex
         self.bytesSinceSnapshot = 0
     }
 
     /// Whether the database that belongs to a leader's state has come. Where the disk does not say, it has not.
     func hasReceived(_ index: UInt64) -> Bool {
-        (try? self.place.isThere(self.snapshots.receivedDatabasePath(index))) ?? false
+        (try? self.place.isThere(self.place.snapshots.receivedDatabasePath(index))) ?? false
     }
 
-    /// Notes that a leader's state is to be this member's. Its database has come before.
-    func save(_ snapshot: RaftSnapshot) throws(MemberError) {
-        let metadata = snapshot.metadata
-        try self.onLog { () throws(WALError) in
-            try self.snapshots.save(snapshot)
-            try self.log.append(WALSnapshot(index: metadata.index, term: metadata.term, confState: metadata.confState))
+    /// Queues Raft's request to store entries, a hard state or a leader's snapshot.
+    func add(_ request: RaftMessage, responses: [RaftMessage], uptime: Duration) -> LogWrite {
+        var write = LogWrite(snapshot: request.snapshot.map { .received($0) }, entries: request.entries)
+        if request.term != 0 { write.hardState = HardState(term: request.term, vote: request.vote, commit: request.commit) }
+        if let snapshot = request.snapshot {
+            self.lastSnapshot = snapshot.metadata.index
+            self.bytesSinceSnapshot = 0
+            self.nextSnapshot = nil
         }
-        self.lastSnapshot = metadata.index
-        self.bytesSinceSnapshot = 0
+        return self.log.add(write, responses: responses, at: uptime)
     }
 
-    /// Goes on with the database that came with a leader's state. ``save(_:)`` was called, and the hard state that covers
-    /// it is in the log: a crash in here is mended when the member is opened again.
+    /// Continues with the database that came with a leader's snapshot. The snapshot and the hard state that covers it are
+    /// durable in the WAL, so after a crash in here the next start completes the step.
     func install(_ snapshot: RaftSnapshot) throws(MemberError) -> BoltBackend {
-        // Without the commit index the snapshot would not count, and the log would end before the database.
-        try self.onLog { () throws(WALError) in try self.log.sync() }
         self.backend = try self.place.installReceived(snapshot.metadata.index, instead: self.backend)
+        self.syncedBytes = 0
         return self.backend
     }
 
-    func close() throws(MemberError) {
+    /// Makes the database durable and closes the files. Every write and sync that was handed out has succeeded.
+    func close(_ store: borrowing Store) throws(MemberError) {
+        self.backend.endSync()
+        try self.commit(store, uptime: self.committedAt)
+        do throws(BoltError) { try self.backend.beginSync()?.run() } catch { throw MemberError(.disk, error.description) }
+        self.backend.endSync()
         do throws(StoreError) { try self.backend.close() } catch { throw MemberError(.disk, error.message) }
-        try self.onLog { () throws(WALError) in try self.log.close() }
-    }
-
-    private func onLog(_ body: () throws(WALError) -> Void) throws(MemberError) {
-        do throws(WALError) { try body() } catch { throw MemberError(error) }
+        try self.writer.close()
     }
 }
 

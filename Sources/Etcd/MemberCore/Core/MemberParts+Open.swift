@@ -31,7 +31,7 @@ extension MemberParts {
         try self.bootstrap(&raft, members)
         let backend = try place.openDatabase()
         let files = MemberFiles(
-            log: log, place: place, backend: backend, quotaBytes: configuration.quotaBytes, lastSnapshot: 0,
+            log: log, place: place, backend: backend, configuration, lastSnapshot: 0,
             hardState: HardState(), uptime: circumstances.uptime)
         let store = try self.store(backend, identity, configuration, circumstances.uptime)
         return MemberParts(
@@ -75,7 +75,7 @@ extension MemberParts {
         let raft = try self.raft(identity, configuration, circumstances, storage, applied: 0)
         let backend = try place.openDatabase()
         let files = MemberFiles(
-            log: log, place: place, backend: backend, quotaBytes: configuration.quotaBytes, lastSnapshot: 0,
+            log: log, place: place, backend: backend, configuration, lastSnapshot: 0,
             hardState: HardState(), uptime: circumstances.uptime)
         let store = try self.store(backend, identity, configuration, circumstances.uptime)
         return MemberParts(
@@ -147,7 +147,7 @@ extension MemberParts {
         let first = configuration.initialClusterState == .new ? self.firstMembers(configuration) : []
         if self.hasNotBegun(contents, start, store.appliedIndex, first, identity) { try self.bootstrap(&raft, first) }
         let files = MemberFiles(
-            log: log, place: place, backend: backend, quotaBytes: configuration.quotaBytes, lastSnapshot: start.index,
+            log: log, place: place, backend: backend, configuration, lastSnapshot: start.index,
             hardState: hardState, uptime: circumstances.uptime)
         for entry in contents.entries where entry.index <= store.appliedIndex { files.recordApplied(entry) }
         return MemberParts(
@@ -187,6 +187,7 @@ extension MemberParts {
         raft.electionTicks = Int(configuration.electionTimeout / configuration.heartbeatInterval)
         raft.preVote = configuration.preVote
         raft.applied = applied
+        raft.asyncStorageWrites = true
         do throws(RaftRefusal) {
             return try RaftNode(configuration: raft, storage: storage)
         } catch {

@@ -119,7 +119,9 @@ package struct MemberDirectory {
     }
 
     private static func open(_ path: String, _ disk: any Disk) throws(MemberError) -> BoltDatabase {
-        do throws(BoltError) { return try BoltDatabase.open(path, disk: disk) } catch {
+        var options = BoltDatabase.Options()
+        options.defersSyncs = true
+        do throws(BoltError) { return try BoltDatabase.open(path, disk: disk, options: options) } catch {
             throw MemberError(error.cause == nil ? .corrupt : .disk, error.description)
         }
     }

@@ -1,6 +1,6 @@
 internal import EtcdWire
 
-/// Proposals that nobody could take while there was no leader, or it was handing over. Each is made again once there is one.
+/// Proposals that wait because there is no leader, or it is handing over, or its disk is behind. Each is made again later.
 ///
 /// They are in no log, for raft refused them. What was on its way to a leader that is gone is not here: it may still come to
 /// be committed, and proposed twice it could be carried out twice.

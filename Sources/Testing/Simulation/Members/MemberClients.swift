@@ -208,7 +208,7 @@ extension EtcdReply {
         case .success(.other(let response)):
             guard let response = response as? CompactionResponse else { return nil }
             self = .compact(response)
-        case .success(.longRange): preconditionFailure("the cluster decodes long ranges")
+        case .success(.longRange), .success(.longTxn): preconditionFailure("the cluster decodes long ranges")
         case .failure(.compacted): self = .compacted
         case .failure(.futureRevision): self = .futureRevision
         case .failure: return nil

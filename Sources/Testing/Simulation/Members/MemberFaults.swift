@@ -10,6 +10,7 @@ struct MemberFaults {
     private let pauseRate: Double
     private let diskRate: Double
     private let adminRate: Double
+    private let stallRate: Double
     /// Of requests whose answers nobody looks at; clients' own are lower.
     private var nextCall = 1 << 40
 
@@ -21,6 +22,7 @@ struct MemberFaults {
         self.pauseRate = [0, 0.001].randomElement(using: &self.random) ?? 0
         self.diskRate = [0, 0, 0.0005].randomElement(using: &self.random) ?? 0
         self.adminRate = [0, 0.0005].randomElement(using: &self.random) ?? 0
+        self.stallRate = [0, 0.0005, 0.002].randomElement(using: &self.random) ?? 0
     }
 
     mutating func act(on cluster: inout SimulatedCluster) {
@@ -49,9 +51,19 @@ struct MemberFaults {
                     member.fillDisk(but: Int64.random(in: 0...20_000, using: &self.random))
                 }
             }
+            if self.random.chance(self.stallRate) { self.stallDisk(of: member, at: cluster.now) }
             if self.random.chance(self.adminRate) { self.administer(member, cluster) }
         }
         if cluster.members.count > 1, self.random.chance(self.cutRate) { self.cut(&cluster) }
+    }
+
+    private mutating func stallDisk(of member: SimulatedMember, at now: Duration) {
+        let end = now + .milliseconds(Int.random(in: 50...2500, using: &self.random))
+        if self.random.chance(0.3) {
+            member.diskThreads?.stallLog(until: end)
+        } else {
+            member.diskThreads?.stallDatabase(until: end)
+        }
     }
 
     /// Has a member hand over its leadership, or rewrite its database.

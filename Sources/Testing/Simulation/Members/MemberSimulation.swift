@@ -1,7 +1,7 @@
 internal import Platform
 
 /// A cluster of whole members from a seed: consensus, log, database, store and watches as they ship, on simulated disks and a
-/// simulated network, with clients, crashes, partitions and pauses. The same seed gives the same run, step by step.
+/// simulated network, with clients, crashes, partitions, pauses and slow disks. The same seed gives the same run.
 ///
 /// It has three parts: chaos, in which whatever is promised must hold; then everything is mended, and the cluster has to
 /// answer; then all members must be alike, and what clients saw and what watches told must fit what is stored.
@@ -115,6 +115,7 @@ public struct MemberSimulation {
         if report.violations.isEmpty { self.clients.check(self.cluster, isAlone: self.leases == nil, &report) }
         let events = self.clients.allEvents
         if report.violations.isEmpty, !events.isEmpty { self.leases?.check(events, &report) }
+        if report.violations.isEmpty { self.cluster.checkDatabases(&report) }
         report.requests = self.clients.requests
         report.acknowledged = self.clients.acknowledged
         report.crashes = self.cluster.crashes

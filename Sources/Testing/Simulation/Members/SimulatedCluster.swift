@@ -52,6 +52,7 @@ struct SimulatedCluster {
         self.network = SimulatedNetwork(seed: random.next())
         let snapshotCount = UInt64.random(in: 5...100, using: &random)
         let catchUp = UInt64.random(in: 1...20, using: &random)
+        let hasSmallBuffers = random.chance(0.3)
         let names = (0..<options.members).map { "member-\($0)" }
         for number in 0..<options.members {
             var configuration = MemberConfiguration()
@@ -62,11 +63,17 @@ struct SimulatedCluster {
             configuration.snapshotCount = snapshotCount
             configuration.snapshotCatchUpEntries = catchUp
             configuration.segmentBytes = 32 << 10
+            if hasSmallBuffers { (configuration.maximumQueuedLogBytes, configuration.maximumUnsyncedBytes) = (200, 2000) }
             configuration.initialAdvertisePeerURLs = ["http://\(names[number]):2380"]
             configuration.advertiseClientURLs = ["http://\(names[number]):2379"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }
             self.members.append(
                 SimulatedMember(number, configuration, seed: random.next(), syncs: options.syncs))
+        }
+        for member in self.members {
+            member.diskDelay = (
+                [0, 10, 40].randomElement(using: &random) ?? 0, [0, 50, 500].randomElement(using: &random) ?? 0
+            )
         }
         if options.holdsLeases {
             for member in self.members {
@@ -332,8 +339,19 @@ struct SimulatedCluster {
         self.network.mend()
         for member in self.members {
             member.pausedUntil = .zero
+            member.diskThreads?.stallLog(until: .zero)
+            member.diskThreads?.stallDatabase(until: .zero)
             member.mendDisk()
             if !member.isUp { member.restartAt = self.now }
+        }
+    }
+
+    /// Stops the members, and checks every page of their databases.
+    func checkDatabases(_ report: inout MemberSimulation.Report) {
+        for member in self.members {
+            do { try member.checkDatabase() } catch {
+                report.violations.append("the database of member \(member.number) is damaged: \(error)")
+            }
         }
     }
 
@@ -345,9 +363,6 @@ struct SimulatedCluster {
                 return report.violations.append("member \(member.number) has no hash at the end")
             }
             hashes.append(hash)
-            do { try member.checkDatabase() } catch {
-                return report.violations.append("the database of member \(member.number) is damaged: \(error)")
-            }
         }
         report.revision = hashes.first?.header.revision ?? 0
         guard let first = hashes.first else { return }

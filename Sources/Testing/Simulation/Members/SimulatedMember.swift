@@ -21,6 +21,10 @@ final class SimulatedMember {
     var events: [MemberCore.Event] = []
     /// What another thread of it does with the database, and when that is done.
     private var defragmentation: (step: DefragmentationStep, end: Duration)?
+    /// Nil while it is down.
+    var diskThreads: SimulatedDiskThreads?
+    /// How slow its disk is from the next start on; see ``SimulatedDiskThreads/maximumDelay``.
+    var diskDelay = (log: 0, database: 0)
     /// Until when it does nothing, as if the machine were stuck.
     var pausedUntil: Duration = .zero
     /// How fast its clock goes.
@@ -66,7 +70,9 @@ final class SimulatedMember {
     var isUp: Bool { self.core != nil }
 
     /// Whether it goes on while nothing happens.
-    var hasWork: Bool { self.withCore { $0.hasWork } ?? false || self.defragmentation != nil }
+    var hasWork: Bool {
+        self.withCore { $0.hasWork } ?? false || self.defragmentation != nil || self.diskThreads?.isIdle == false
+    }
 
     /// Sets how it starts the next time.
     func configure(_ configuration: MemberConfiguration, joining: ClusterToJoin?) {
@@ -86,6 +92,7 @@ final class SimulatedMember {
         let core = MemberCore(parts, self.configuration, uptime: self.uptime(at: now))
         self.id = core.identity.memberID
         self.clusterID = core.identity.clusterID
+        self.diskThreads = SimulatedDiskThreads(core, self.disk, seed: circumstances.seed, maximumDelay: self.diskDelay)
         self.core = consume core
     }
 
@@ -97,6 +104,7 @@ final class SimulatedMember {
     /// The machine loses power. What its disk keeps of what was not synced is `kind`'s to say.
     func crash(_ kind: CrashKind, until restart: Duration) {
         self.core = nil
+        self.diskThreads = nil
         self.events = []
         self.defragmentation = nil
         self.disk = self.disk.afterCrash(kind)
@@ -125,6 +133,7 @@ final class SimulatedMember {
     /// - Parameter restart: Nil where nobody starts it again by itself.
     func end(until restart: Duration?) {
         self.core = nil
+        self.diskThreads = nil
         self.events = []
         self.defragmentation = nil
         self.mendDisk()
@@ -137,6 +146,7 @@ final class SimulatedMember {
     /// Ends the process in order.
     func close() throws(MemberError) {
         defer { self.end(until: nil) }
+        for case .diskFailed(let error) in self.events + (self.diskThreads?.finish() ?? []) { throw error }
         try self.core.take()?.close()
     }
 
@@ -157,8 +167,11 @@ final class SimulatedMember {
             self.defragmentation = nil
             events.append(.defragmented(Result { () throws(StoreError) in try running.step.run() }))
         }
+        events += self.diskThreads?.advance(to: now) ?? []
         let effects = try self.core!.turn(
-            events, uptime: self.uptime(at: now), now: Timestamp(seconds: 1_800_000_000) + now, send: send)
+            events, uptime: self.uptime(at: now), now: Timestamp(seconds: 1_800_000_000) + now, send: send,
+            write: { self.diskThreads?.add($0) })
+        if let sync = effects.databaseSync { self.diskThreads?.add(sync) }
         if let step = effects.defragmentation { self.defragmentation = (step, now + .milliseconds(100)) }
         return effects
     }
@@ -204,10 +217,10 @@ final class SimulatedMember {
         return try? database.image(at: 0, count: Int(database.imageBytes))
     }
 
-    /// Writes what it holds, and goes over every page of its database.
+    /// Stops the member, and checks every page of its database.
     func checkDatabase() throws {
         guard self.core != nil else { return }
-        try self.core!.snapshot().close()
+        try self.close()
         let file = try self.disk.open(self.configuration.dataDirectory + "/member/snap/db", .read)
         try BoltFile(file).check()
         try file.close()

@@ -1,0 +1,45 @@
+internal import MemberCore
+internal import Platform
+
+/// The two threads that wait for a member's disk: one writes the WAL, and one syncs the database.
+struct DiskThreads {
+    private let writes = Mailbox<LogWrite>()
+    private let syncs = Mailbox<DatabaseSync>()
+    /// Each thread sends its first failure, or nil, when it ends.
+    private let ends = Mailbox<MemberError?>()
+
+    /// Starts the threads. They send their results to `mailbox`.
+    init(_ writer: LogWriter, _ mailbox: Mailbox<MemberMessage>, _ meter: DiskMeter) {
+        self.start("wal", self.writes, mailbox) { writer.write($0) }
+        // The member hands out the next sync only when it has the result of the last.
+        self.start("database", self.syncs, mailbox) { syncs in meter.timeCommit { syncs[0].run() } }
+    }
+
+    private func start<Job>(
+        _ name: String, _ jobs: Mailbox<Job>, _ mailbox: Mailbox<MemberMessage>,
+        _ run: @escaping @Sendable ([Job]) -> MemberCore.Event?
+    ) {
+        startThread(named: name) { [ends] in
+            var failure: MemberError?
+            while let batch = jobs.receive() {
+                guard let event = run(batch) else { continue }
+                if case .diskFailed(let error) = event { failure = failure ?? error }
+                mailbox.send(.disk(event))
+            }
+            ends.send(failure)
+        }
+    }
+
+    func write(_ write: LogWrite) { self.writes.send(write) }
+    func run(_ sync: DatabaseSync) { self.syncs.send(sync) }
+
+    /// Waits until both threads have done what they were given, and have ended.
+    /// - Returns: The first failure, if there was one.
+    func finish() -> MemberError? {
+        self.writes.close()
+        self.syncs.close()
+        var results: [MemberError?] = []
+        while results.count < 2 { results += self.ends.receive() ?? [] }
+        return results.compactMap(\.self).first
+    }
+}

@@ -1,0 +1,61 @@
+internal import EtcdWire
+
+/// The WAL writes that a member has requested and still waits for, oldest first.
+struct LogQueue {
+    struct Pending {
+        let write: LogWrite
+        /// Raft's messages that must not be sent or delivered before the write is durable.
+        let responses: [RaftMessage]
+        let since: Duration
+        let bytes: Int
+    }
+
+    private var pending: [Pending] = []
+    private var lastNumber: UInt64 = 0
+    /// The number of the last write that is known to be durable.
+    var durableNumber: UInt64 = 0
+    /// Bytes of the entries that wait.
+    private(set) var bytes = 0
+    /// The last hard state that was passed to the writer.
+    private(set) var hardState: HardState
+    /// The index of the newest snapshot that is recorded in the WAL.
+    private(set) var recordedSnapshot: UInt64
+
+    init(hardState: HardState, snapshot: UInt64) {
+        self.hardState = hardState
+        self.recordedSnapshot = snapshot
+    }
+
+    /// When the oldest write that is not durable was requested.
+    var waitingSince: Duration? { self.pending.first { $0.write.number > self.durableNumber }?.since }
+    var hasSnapshot: Bool { self.pending.contains { $0.write.snapshot != nil } }
+    /// The oldest write, if it is durable.
+    var nextDurable: Pending? { self.pending.first.flatMap { $0.write.number <= self.durableNumber ? $0 : nil } }
+
+    /// - Returns: The write with its number, for the ``LogWriter``.
+    mutating func add(_ write: consuming LogWrite, responses: [RaftMessage], at uptime: Duration) -> LogWrite {
+        self.lastNumber += 1
+        write.number = self.lastNumber
+        write.isAwaited = !responses.isEmpty || write.snapshot != nil
+        self.hardState = write.hardState ?? self.hardState
+        let numbered = write
+        if numbered.isAwaited {
+            let bytes = numbered.entries.reduce(0) { $0 + $1.data.count }
+            self.bytes += bytes
+            self.pending.append(Pending(write: numbered, responses: responses, since: uptime, bytes: bytes))
+        }
+        return numbered
+    }
+
+    /// For a planted bug.
+    mutating func skipSyncs() { self.durableNumber = self.lastNumber }
+
+    mutating func removeFirst() {
+        let first = self.pending.removeFirst()
+        self.bytes -= first.bytes
+        switch first.write.snapshot {
+        case .own(let snapshot), .received(let snapshot): self.recordedSnapshot = snapshot.metadata.index
+        case nil: break
+        }
+    }
+}

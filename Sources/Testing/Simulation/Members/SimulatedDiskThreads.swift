@@ -1,0 +1,95 @@
+internal import MemberCore
+internal import Platform
+
+/// The threads that write a simulated member's WAL and sync its database.
+///
+/// A job is carried out some time after it was handed out, and the member gets its result some time after that. The two threads
+/// overtake each other, and a crash can come between any two stages.
+struct SimulatedDiskThreads {
+    private struct Thread<Job> {
+        var waiting: [Job] = []
+        /// The jobs that the thread has taken, and when they reach the disk.
+        var running: (jobs: [Job], until: Duration)?
+        /// Results that the member does not have yet, oldest first.
+        var results: [(event: MemberCore.Event, at: Duration)] = []
+        /// Until when nothing reaches the disk.
+        var stalledUntil = Duration.zero
+
+        var isIdle: Bool { self.waiting.isEmpty && self.running == nil && self.results.isEmpty }
+
+        mutating func advance(
+            to now: Duration, delay: () -> Duration, _ run: ([Job]) -> MemberCore.Event?
+        ) -> [MemberCore.Event] {
+            if self.running == nil, !self.waiting.isEmpty { (self.running, self.waiting) = ((self.waiting, now + delay()), []) }
+            if let running, max(running.until, self.stalledUntil) <= now {
+                self.running = nil
+                if let event = run(running.jobs) { self.results.append((event, now + delay())) }
+            }
+            let due = self.results.prefix { $0.at <= now }
+            self.results.removeFirst(due.count)
+            return due.map(\.event)
+        }
+
+        mutating func finish(_ run: ([Job]) -> MemberCore.Event?) -> [MemberCore.Event] {
+            let jobs = (self.running?.jobs ?? []) + self.waiting
+            defer { self = Thread() }
+            return self.results.map(\.event) + (jobs.isEmpty ? [] : [run(jobs)].compactMap(\.self))
+        }
+    }
+
+    private let writer: LogWriter
+    private let disk: SimulatedDisk
+    private let databasePath: String
+    private var log = Thread<LogWrite>()
+    private var database = Thread<DatabaseSync>()
+    private var random: SeededRandom
+    /// The longest ordinary delay of each stage, in milliseconds.
+    private let maximumDelay: (log: Int, database: Int)
+
+    init(_ core: borrowing MemberCore, _ disk: SimulatedDisk, seed: UInt64, maximumDelay: (log: Int, database: Int)) {
+        self.writer = core.logWriter
+        self.disk = disk
+        self.databasePath = MemberDirectory(core.configuration, disk).database
+        self.random = SeededRandom(seed: seed)
+        self.maximumDelay = maximumDelay
+    }
+
+    var isIdle: Bool { self.log.isIdle && self.database.isIdle }
+
+    mutating func add(_ write: LogWrite) { self.log.waiting.append(write) }
+    mutating func add(_ sync: DatabaseSync) { self.database.waiting.append(sync) }
+
+    mutating func stallLog(until end: Duration) { self.log.stalledUntil = end }
+    mutating func stallDatabase(until end: Duration) { self.database.stalledUntil = end }
+
+    /// Carries out the jobs that are due.
+    /// - Returns: The results that reach the member now.
+    mutating func advance(to now: Duration) -> [MemberCore.Event] {
+        var random = self.random
+        defer { self.random = random }
+        let (writer, limits, disk, path) = (self.writer, self.maximumDelay, self.disk, self.databasePath)
+        func delay(_ limit: Int) -> Duration { .milliseconds(random.chance(0.5) ? 0 : .random(in: 0...limit, using: &random)) }
+        return self.log.advance(to: now, delay: { delay(limits.log) }, writer.write)
+            + self.database.advance(to: now, delay: { delay(limits.database) }, { Self.run($0[0], on: path, disk) })
+    }
+
+    /// Runs a sync, and checks that it leaves the newest meta page alone. The simulated disk writes a sector whole or not at
+    /// all, so no crash would show that; a real disk can destroy the sector that it is writing.
+    private static func run(_ sync: DatabaseSync, on path: String, _ disk: SimulatedDisk) -> MemberCore.Event {
+        func transactionIDs() -> [UInt64] {
+            guard let file = try? disk.open(path, .read) else { return [] }
+            defer { try? file.close() }
+            return [64, 4096 + 64].compactMap { try? file.read(at: $0, count: 8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }
+        }
+        let newest = transactionIDs().max()
+        let event = sync.run()
+        let after = transactionIDs()
+        guard case .databaseSynced = event, let newest, after.count == 2, !after.contains(newest) else { return event }
+        return .diskFailed(MemberError(.corrupt, "a sync overwrote the meta page of transaction \(newest)"))
+    }
+
+    /// Carries out all jobs at once.
+    mutating func finish() -> [MemberCore.Event] {
+        self.log.finish(self.writer.write) + self.database.finish { $0[0].run() }
+    }
+}

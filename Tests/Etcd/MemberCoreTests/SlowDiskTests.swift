@@ -1,0 +1,151 @@
+import EtcdWire
+import Platform
+import Raft
+import Store
+import Testing
+
+@testable import MemberCore
+
+/// Other threads write the WAL and sync the database. These tests stall them.
+struct SlowDiskTests {
+    private static func started(
+        _ count: Int, _ adjust: (inout MemberConfiguration) -> Void = { _ in }
+    ) throws -> (cluster: CoreCluster, leader: Int) {
+        let cluster = try CoreCluster(count, adjust)
+        #expect(try cluster.run { cluster.leader != nil })
+        try Self.wait(cluster, seconds: 2)
+        return (cluster, try #require(cluster.leader))
+    }
+
+    private static func wait(_ cluster: CoreCluster, seconds: Int) throws {
+        for _ in 0..<(seconds * 10) { try cluster.step() }
+    }
+
+    private static func put(_ key: String, size: Int = 10) -> ClientRequest {
+        .put(PutRequest(key: Array(key.utf8), value: [UInt8](repeating: 7, count: size)))
+    }
+
+    private static func succeeded(_ response: MemberCore.Response?) -> Bool {
+        if case .success = response { true } else { false }
+    }
+
+    @Test("A leader whose database sync takes long stays the leader, and acknowledges writes that survive a crash")
+    func slowDatabase() throws {
+        let (cluster, leader) = try Self.started(3) { $0.snapshotCount = 10 }
+        let term = cluster.machines[leader].core.raft.term
+        cluster.machines[leader].isDatabaseStalled = true
+        for number in 0..<50 { #expect(Self.succeeded(try cluster.ask(leader, Self.put("key-\(number)")))) }
+        let isSyncing = cluster.machines[leader].core.files.syncingSince != nil
+        #expect(isSyncing)
+        #expect(cluster.machines.map { $0.core.raft.term } == [term, term, term])
+        cluster.cutOff = [leader]
+        try cluster.restart(leader)
+        cluster.cutOff = []
+        #expect(try cluster.run { cluster.machines[leader].revision == 51 })
+    }
+
+    @Test("Reads are served during a WAL write, and writes are acknowledged only after it, with one sync for all")
+    func slowLog() throws {
+        let (cluster, _) = try Self.started(1)
+        cluster.machines[0].isLogStalled = true
+        var puts: [Int] = []
+        for number in 0..<5 {
+            puts.append(cluster.call(0, Self.put("key-\(number)")))
+            #expect(Self.succeeded(try cluster.ask(0, .range(RangeRequest(key: [1])))))
+        }
+        #expect(puts.allSatisfy { cluster.answers[$0] == nil } && cluster.machines[0].revision == 1)
+        let before = cluster.machines[0].disk.operationCount
+        cluster.machines[0].isLogStalled = false
+        try cluster.step()
+        #expect(puts.allSatisfy { Self.succeeded(cluster.answers[$0]) })
+        // The entries, their sync, and the new commit index.
+        #expect(cluster.machines[0].disk.operationCount - before == 3)
+    }
+
+    @Test("A leader whose WAL is stalled transfers its leadership")
+    func stalledLeader() throws {
+        let (cluster, leader) = try Self.started(3)
+        cluster.machines[leader].isLogStalled = true
+        _ = cluster.call(leader, Self.put("a"))
+        #expect(try cluster.run(upTo: .seconds(2)) { cluster.leader != nil && cluster.leader != leader })
+        #expect(Self.succeeded(try cluster.ask(try #require(cluster.leader), Self.put("b"))))
+    }
+
+    @Test("If every member's WAL is stalled, the leader stays")
+    func allStalled() throws {
+        let (cluster, leader) = try Self.started(3)
+        let term = cluster.machines[leader].core.raft.term
+        for machine in cluster.machines { machine.isLogStalled = true }
+        let put = cluster.call(leader, Self.put("a"))
+        try Self.wait(cluster, seconds: 4)
+        for machine in cluster.machines { machine.isLogStalled = false }
+        try Self.wait(cluster, seconds: 1)
+        #expect(Self.succeeded(cluster.answers[put]))
+        #expect(cluster.machines.map { $0.core.raft.term } == [term, term, term])
+    }
+
+    @Test("A leader whose database stays stalled transfers its leadership once it holds back proposals")
+    func stalledDatabase() throws {
+        let (cluster, leader) = try Self.started(3) { ($0.maximumUnsyncedBytes, $0.snapshotCount) = (1000, 1) }
+        cluster.machines[leader].isDatabaseStalled = true
+        #expect(Self.succeeded(try cluster.ask(leader, Self.put("a", size: 2000))))
+        #expect(!Self.succeeded(try cluster.ask(leader, Self.put("b"))) && cluster.leader == leader)
+        #expect(try cluster.run(upTo: .seconds(30)) { cluster.leader != nil && cluster.leader != leader })
+    }
+
+    @Test("Entries that wait for the WAL are limited, and the rest follows later", arguments: [1, 3])
+    func backPressure(members: Int) throws {
+        let (cluster, leader) = try Self.started(members) { $0.maximumQueuedLogBytes = 5000 }
+        // The only member, or a follower.
+        let slow = cluster.machines[(leader + 1) % members]
+        slow.isLogStalled = true
+        for number in 0..<30 {
+            _ = cluster.call(leader, Self.put("key-\(number)", size: 1000))
+            try cluster.step()
+        }
+        let queued = slow.core.files.log.bytes
+        #expect((5000..<6100).contains(queued))
+        slow.isLogStalled = false
+        #expect(try cluster.run(upTo: .seconds(3)) { slow.revision == 31 })
+    }
+
+    @Test("Leases do not expire while the leader's WAL is stalled")
+    func leases() throws {
+        let (cluster, _) = try Self.started(1)
+        #expect(Self.succeeded(try cluster.ask(0, .leaseGrant(LeaseGrantRequest(ttl: 5, id: 1)))))
+        cluster.machines[0].isLogStalled = true
+        _ = cluster.call(0, Self.put("a"))
+        try Self.wait(cluster, seconds: 10)
+        cluster.machines[0].isLogStalled = false
+        try Self.wait(cluster, seconds: 1)
+        #expect(cluster.machines[0].leases == [1])
+        #expect(try cluster.run(upTo: .seconds(7)) { cluster.machines[0].leases.isEmpty })
+    }
+
+    @Test("The first failed sync stops the member", arguments: [true, false])
+    func failedSync(ofLog: Bool) throws {
+        let (cluster, _) = try Self.started(1)
+        cluster.machines[0].isDatabaseStalled = true
+        #expect(Self.succeeded(try cluster.ask(0, Self.put("a"))))
+        try cluster.commit(0)
+        cluster.machines[0].disk.failSyncs(from: cluster.machines[0].disk.operationCount + 1)
+        let put = ofLog ? cluster.call(0, Self.put("b")) : -1
+        cluster.machines[0].isDatabaseStalled = ofLog
+        let error = #expect(throws: MemberError.self) { try cluster.step() }
+        #expect(error?.code == .disk && error?.message.contains(ofLog ? "/wal" : "/snap/db") == true)
+        #expect(cluster.answers[put] == nil)
+    }
+
+    @Test("A physical compaction is acknowledged only when it is durable in the database")
+    func physicalCompaction() throws {
+        let (cluster, _) = try Self.started(1)
+        #expect(Self.succeeded(try cluster.ask(0, Self.put("a"))))
+        cluster.machines[0].isDatabaseStalled = true
+        let compaction = cluster.call(0, .compact(CompactionRequest(revision: 2, physical: true)))
+        try Self.wait(cluster, seconds: 2)
+        #expect(cluster.answers[compaction] == nil)
+        cluster.machines[0].isDatabaseStalled = false
+        try cluster.step()
+        #expect(Self.succeeded(cluster.answers[compaction]))
+    }
+}
