@@ -13,6 +13,8 @@ public final class WriteAheadLog {
     private let metadata: [UInt8]
     private var segments: [(name: SegmentName, file: any DiskFile)]
     private var offset: Int64
+    /// The newest segment has been written up to here, with records or with zeros; see ``zeros(after:)``.
+    private var preparedOffset: Int64 = 0
     private var crc: UInt32
     private var state: HardState
     private var lastIndex: UInt64
@@ -246,12 +248,23 @@ public final class WriteAheadLog {
     }
 
     private func write(_ bytes: [UInt8], sync: Bool) throws(WALError) {
-        let file = self.segments[self.segments.count - 1].file
+        let (file, zeros) = (self.segments[self.segments.count - 1].file, self.zeros(after: bytes.count))
         try self.guarded { () throws(DiskError) in
-            try file.write(bytes, at: self.offset)
+            try file.write(zeros == 0 ? bytes : bytes + repeatElement(0, count: zeros), at: self.offset)
             if sync { try file.sync() }
         }
         self.offset += Int64(bytes.count)
+        self.preparedOffset = max(self.preparedOffset, self.offset + Int64(zeros))
+    }
+
+    /// How many zeros to append to a write of `count` bytes, to prepare the segment for the writes that follow.
+    ///
+    /// The first sync of a block that is only reserved also commits the file system's journal, which takes longer than a small
+    /// write itself. Zeros in steps avoid that without the long pause of filling a whole segment. Large writes do without.
+    private func zeros(after count: Int) -> Int {
+        let end = self.offset + Int64(count)
+        guard self.configuration.preallocates, count < 32 << 10, end > self.preparedOffset else { return 0 }
+        return Int(max(0, min(256 << 10, self.configuration.segmentBytes - end)))
     }
 
     /// Ends the segment and begins the next: whole and durable under a temporary name before it gets its own.
@@ -281,6 +294,7 @@ public final class WriteAheadLog {
         }
         self.segments.append((name, file))
         self.offset = Int64(header.count)
+        self.preparedOffset = 0
         self.crc = crc
     }
 
