@@ -55,7 +55,7 @@ extension Store {
         for step in branch.steps {
             switch step {
             case .put(let request) where puts:
-                // In this order, though a put by itself is checked in the other: etcd's answers differ so.
+                if self.options.checksLeaseFirstInTxn { try self.checkLease(of: request) }
                 try self.checkKey(of: request)
                 try self.checkLease(of: request)
             case .range(let request) where ranges && request.revision != 0:

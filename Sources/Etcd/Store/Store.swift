@@ -24,6 +24,8 @@ public struct Store: ~Copyable {
         public var maximumLearners: Int
         /// Whether ``Store/txnRules`` starts with the current rules, or with none.
         public var checksAllOfTxn: Bool
+        /// Whether a put in a transaction reports a missing lease before a missing key, as etcd does from 3.7 on.
+        public var checksLeaseFirstInTxn = false
 
         public init(
             clusterID: UInt64 = 0, memberID: UInt64 = 0, minimumLeaseTTL: Int64 = 2, maximumTxnOps: Int = 128,

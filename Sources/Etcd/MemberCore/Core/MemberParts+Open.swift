@@ -169,9 +169,10 @@ extension MemberParts {
     ) throws(MemberError) -> Store {
         // Leases live at least one and a half elections, in whole seconds.
         let minimum = (configuration.electionTimeout.nanoseconds * 3 / 2 + 999_999_999) / 1_000_000_000
-        let options = Store.Options(
+        var options = Store.Options(
             clusterID: identity.clusterID, memberID: identity.memberID, minimumLeaseTTL: minimum,
             maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners)
+        options.checksLeaseFirstInTxn = configuration.level >= .v37
         let store: Store
         do throws(StoreError) { store = try Store(backend: backend, options: options, uptime: uptime) } catch {
             throw MemberError(.corrupt, error.message)
