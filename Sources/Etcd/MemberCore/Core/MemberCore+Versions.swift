@@ -71,8 +71,8 @@ extension MemberCore {
 
     // MARK: The disk
 
-    /// The storage version that is durable: `3.5.0`, where no row says so. Nil before there is anything. Whoever reads it may
-    /// stop the member, and start another release.
+    /// The storage version: `3.5.0`, where no row says so. Nil before there is anything. Whoever reads it may stop the member and
+    /// start that release, so a higher version is reported at once, and a lower one only when it is durable.
     package var storageVersion: String? {
         if case .syncing(_, let previous) = self.migration { return previous }
         return self.store.storageVersion ?? (self.store.appliedTerm > 0 ? MemberLevel.v35.cluster : nil)
@@ -118,7 +118,8 @@ extension MemberCore {
         } catch {
             throw MemberError(.disk, error.message)
         }
-        self.migration = .syncing(try self.files.commit(self.store, uptime: self.uptime), previous: previous)
+        let sync = try self.files.commit(self.store, uptime: self.uptime)
+        if due < current { self.migration = .syncing(sync, previous: previous) } else { self.effects.hasNewMembers = true }
     }
 }
 
@@ -240,7 +241,7 @@ extension EntryContent {
     }
 }
 
-/// What a change of the storage version waits for.
+/// What a change to a lower storage version waits for.
 enum StorageMigration {
     /// A snapshot at or after this index, recorded in the WAL.
     case snapshotting(index: UInt64)

@@ -73,19 +73,22 @@ struct SimulatedDiskThreads {
             + self.database.advance(to: now, delay: { delay(limits.database) }, { Self.run($0[0], on: path, disk) })
     }
 
-    /// Runs a sync, and checks that it leaves the newest meta page alone. The simulated disk writes a sector whole or not at
-    /// all, so no crash would show that; a real disk can destroy the sector that it is writing.
+    /// Runs a sync, and checks that a meta page with the previous durable state remains. The simulated disk writes a sector
+    /// whole or not at all, so no crash would show that; a real disk can destroy the sector that it is writing.
     private static func run(_ sync: DatabaseSync, on path: String, _ disk: SimulatedDisk) -> MemberCore.Event {
-        func transactionIDs() -> [UInt64] {
+        // The state is the root, the freelist and the size. In a leader's snapshot both pages have the same one.
+        func metaPages() -> [(state: [UInt8], id: UInt64)] {
             guard let file = try? disk.open(path, .read) else { return [] }
             defer { try? file.close() }
-            return [64, 4096 + 64].compactMap { try? file.read(at: $0, count: 8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }
+            return [32, 4096 + 32].compactMap { try? file.read(at: $0, count: 40) }.map { fields in
+                (Array(fields.prefix(32)), fields.dropFirst(32).reversed().reduce(0) { $0 << 8 | UInt64($1) })
+            }
         }
-        let newest = transactionIDs().max()
+        let newest = metaPages().max { $0.id < $1.id }
         let event = sync.run()
-        let after = transactionIDs()
-        guard case .databaseSynced = event, let newest, after.count == 2, !after.contains(newest) else { return event }
-        return .diskFailed(MemberError(.corrupt, "a sync overwrote the meta page of transaction \(newest)"))
+        let after = metaPages().map(\.state)
+        guard case .databaseSynced = event, let newest, after.count == 2, !after.contains(newest.state) else { return event }
+        return .diskFailed(MemberError(.corrupt, "a sync overwrote the meta page of transaction \(newest.id)"))
     }
 
     /// Carries out all jobs at once.
