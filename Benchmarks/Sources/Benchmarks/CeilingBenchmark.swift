@@ -1,7 +1,7 @@
 internal import EtcdWire
 internal import Foundation
 
-/// How far one member can go with more cores: what a put costs the one thread that owns raft, log and store.
+/// How far one member can go with more cores: what a put costs the one thread that runs Raft and the store.
 enum CeilingBenchmark: Benchmark {
     static let name = "ceiling"
 
@@ -19,8 +19,8 @@ enum CeilingBenchmark: Benchmark {
         let medians = rounds[0].indices.map { column in rounds.map { $0[column] }.median }
         return Table(
             title: "Durable puts of 256 bytes, 50 connections x 20 streams, one member of ours",
-            columns: ["puts/s", "CPU us", "of the member's thread", "log's syncs us", "database's commits us"],
+            columns: ["puts/s", "CPU us", "of the member's thread", "WAL syncs us", "database syncs us"],
             rows: [[medians[0].formatted(0)] + medians.dropFirst().map { $0.formatted(2) }],
-            notes: ["For each put; medians of \(settings.rounds) rounds. The thread waits for syncs and commits."])
+            notes: ["For each put; medians of \(settings.rounds) rounds. Other threads wait for the syncs."])
     }
 }

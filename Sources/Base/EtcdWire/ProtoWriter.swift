@@ -150,15 +150,21 @@ public struct ProtoWriter: Sendable {
     /// What `body` writes, as one field.
     public mutating func message(_ field: Int, _ body: (inout ProtoWriter) -> Void) {
         self.tag(field, .lengthDelimited)
-        // One byte is left for the length, which is enough for most messages, and room is made when it was not.
+        // Two bytes are left for the length, so that messages of 128 bytes to 16 KiB need not be moved. Shorter ones move fast.
         let start = self.bytes.count
         self.bytes.append(0)
+        self.bytes.append(0)
         body(&self)
-        let length = self.bytes.count - start - 1
-        guard length >= 0x80 else {
-            self.bytes[start] = UInt8(length)
-            return
+        let length = self.bytes.count - start - 2
+        guard length < 1 << 14 else {
+            return unsafe Self.withVarint(UInt64(length)) { unsafe self.bytes.replaceSubrange(start..<(start + 2), with: $0) }
         }
-        unsafe Self.withVarint(UInt64(length)) { unsafe self.bytes.replaceSubrange(start..<(start + 1), with: $0) }
+        if length < 0x80 {
+            self.bytes[start] = UInt8(length)
+            self.bytes.remove(at: start + 1)
+        } else {
+            self.bytes[start] = UInt8(truncatingIfNeeded: length) | 0x80
+            self.bytes[start + 1] = UInt8(length >> 7)
+        }
     }
 }

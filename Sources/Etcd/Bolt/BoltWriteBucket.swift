@@ -25,7 +25,11 @@ public final class BoltWriteBucket {
     /// Until its transaction ends or it is deleted.
     private(set) var isOpen = true
     /// The leaf after which no other comes, once it has been changed.
-    private var lastLeaf: Node?
+    private var lastLeaf: Node? {
+        didSet { if self.lastLeaf !== oldValue { self.lastLeaf?.reserve(self.expectedAppendBytes) } }
+    }
+    /// Bytes that the transaction is expected to add after the last key. Memory for them is reserved at once.
+    public var expectedAppendBytes = 0
 
     init(_ transaction: BoltWriteTransaction, parent: BoltWriteBucket?, _ content: TakenBucket) {
         self.transaction = transaction

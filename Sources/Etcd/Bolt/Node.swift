@@ -100,6 +100,8 @@ final class Node {
         self.elements.append(self.store(key, value, link: link))
     }
 
+    func reserve(_ bytes: Int) { self.arena.reserveCapacity(self.arena.count + bytes) }
+
     func insert(_ key: RawSpan, _ value: RawSpan, link: UInt64, at index: Int) {
         self.elements.insert(self.store(key, value, link: link), at: index)
     }

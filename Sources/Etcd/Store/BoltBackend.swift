@@ -60,6 +60,7 @@ public final class BoltBackend: Backend {
             throw .fatal(error.description)
         }
         try self.openBuckets()
+        self.buckets[Bucket.key.place].expectedAppendBytes = min(self.changedBytes + self.changedBytes / 4, 16 << 20)
         self.committedBytes += self.changedBytes
         self.changes = 0
         self.changedBytes = 0

@@ -67,6 +67,7 @@ final class CoreCluster {
     private(set) var machines: [Machine] = []
     private(set) var uptime = Duration.zero
     private(set) var answers: [Int: MemberCore.Response] = [:]
+    private(set) var mostAnswersInTurn = 0
     /// The times to live that renewals were answered with, in seconds.
     private(set) var renewals: [Int64] = []
     /// What watches were told.
@@ -214,7 +215,7 @@ final class CoreCluster {
             repeat {
                 try self.turn(number, events)
                 events = machine.runDiskThreads()
-            } while !events.isEmpty
+            } while !events.isEmpty || machine.core.isApplying
             guard !self.holdsTransfers else { continue }
             for (from, transfer) in self.transfers { try self.deliver(transfer, from: from) }
             self.transfers = []
@@ -239,6 +240,7 @@ final class CoreCluster {
             send: { self.sent += $0.map { (self.uptime + Self.heartbeat * self.delay, number, $0) } },
             write: { machine.writes.append($0) })
         machine.sync = effects.databaseSync ?? machine.sync
+        self.mostAnswersInTurn = max(self.mostAnswersInTurn, effects.answers.count)
         for (call, response) in effects.answers { self.answers[call] = response.decoded }
         if let step = effects.defragmentation { machine.defragmentation = (step, self.uptime + self.defragmentationTime) }
         self.watched += effects.watches.flatMap(\.responses).map(\.response)

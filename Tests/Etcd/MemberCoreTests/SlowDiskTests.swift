@@ -29,6 +29,15 @@ struct SlowDiskTests {
         if case .success = response { true } else { false }
     }
 
+    @Test("A large batch is applied over several turns, each of which responds to its share")
+    func largeBatch() throws {
+        let (cluster, leader) = try Self.started(1) { $0.appliedBytesPerTurn = 10_000 }
+        let calls = (0..<100).map { cluster.call(leader, Self.put("key-\($0)", size: 1000)) }
+        try cluster.step()
+        #expect(calls.allSatisfy { Self.succeeded(cluster.answers[$0]) })
+        #expect((5...10).contains(cluster.mostAnswersInTurn))
+    }
+
     @Test("A leader whose database sync takes long stays the leader, and acknowledges writes that survive a crash")
     func slowDatabase() throws {
         let (cluster, leader) = try Self.started(3) { $0.snapshotCount = 10 }

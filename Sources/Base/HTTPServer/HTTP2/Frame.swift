@@ -56,9 +56,8 @@ enum Frame {
 
 extension ByteBuffer {
     mutating func writeFrameHeader(_ kind: Frame.Kind, _ flags: Frame.Flags, stream: UInt32, length: Int) {
-        self.writeInteger(UInt32(truncatingIfNeeded: length) << 8 | UInt32(kind.rawValue))
-        self.writeInteger(flags.rawValue)
-        self.writeInteger(stream)
+        let lengthAndKind = UInt32(truncatingIfNeeded: length) << 8 | UInt32(kind.rawValue)
+        self.writeMultipleIntegers(lengthAndKind, flags.rawValue, stream)
     }
 
     mutating func writeReset(_ stream: UInt32, _ code: HTTP2ErrorCode) {

@@ -76,7 +76,7 @@ struct MemberThread: ~Copyable {
             reading.close()
             passwords.close()
         }
-        while let messages = self.mailbox.receive(blocking: !self.core.hasWork) {
+        while let messages = self.core.isApplying ? [] : self.mailbox.receive(blocking: !self.core.hasWork) {
             do throws(MemberError) { try self.handle(messages) } catch {
                 failure = error
                 self.mailbox.close()

@@ -20,6 +20,8 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var maximumQueuedLogBytes = 32 << 20
     /// Bytes of rows that may wait for a sync of the database before the member takes no more entries.
     public var maximumUnsyncedBytes = 256 << 20
+    /// Bytes of entries that one turn applies. Their responses are sent while the next turn applies more.
+    public var appliedBytesPerTurn = 64 << 10
     /// Bytes after which a segment of the log is cut; etcd has no setting for it.
     public var segmentBytes: Int64 = 64_000_000
     public var heartbeatInterval: Duration = .milliseconds(100)

@@ -225,6 +225,10 @@ package struct MemberCore: ~Copyable {
         return effects
     }
 
+    /// Whether the last turn left committed entries to apply; see ``MemberConfiguration/appliedBytesPerTurn``. Turns without
+    /// events should follow until it is false, so that entries do not arrive faster than they are applied.
+    package var isApplying: Bool { self.raft.committed > self.store.appliedIndex && self.raft.hasReady }
+
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
         self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady || self.files.isSyncDue
@@ -264,7 +268,7 @@ package struct MemberCore: ~Copyable {
 
     // MARK: Consensus
 
-    /// Does all that raft has to be done, and what comes of that, until there is no more.
+    /// Does the work that Raft hands out until there is none, or until this turn's share of entries has been applied.
     private mutating func processReady(_ send: ([RaftMessage]) -> Void, _ write: (LogWrite) -> Void) throws(MemberError) {
         while self.raft.hasReady {
             let ready = self.raft.ready()
@@ -276,6 +280,7 @@ package struct MemberCore: ~Copyable {
                 for response in request.responses { self.raft.deliver(response) }
             }
             self.updateLeadership()
+            if ready.storageApply != nil, self.isApplying { break }
         }
     }
 

@@ -189,6 +189,7 @@ extension MemberParts {
         raft.preVote = configuration.preVote
         raft.applied = applied
         raft.asyncStorageWrites = true
+        raft.maxCommittedBytesPerReady = UInt64(configuration.appliedBytesPerTurn)
         do throws(RaftRefusal) {
             return try RaftNode(configuration: raft, storage: storage)
         } catch {

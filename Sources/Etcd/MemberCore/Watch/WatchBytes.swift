@@ -14,7 +14,15 @@ package struct WatchBytes: ByteSource {
             rest.header = ResponseHeader()
             rest.watchID = 0
             self.before = WatchResponse(header: response.header).encoded()
-            self.after = rest.encoded()
+            // One allocation: room for the keys and values, and generously for the numbers.
+            var after: [UInt8] = []
+            after.reserveCapacity(rest.events.reduce(32) { $0 + Self.bytes(of: $1.kv) + Self.bytes(of: $1.prevKv) })
+            rest.encode(into: &after)
+            self.after = after
+        }
+
+        private static func bytes(of kv: KeyValue?) -> Int {
+            kv.map { $0.key.count + $0.value.count + 48 } ?? 0
         }
 
         /// Protobuf leaves out an id of 0.

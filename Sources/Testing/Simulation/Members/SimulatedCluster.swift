@@ -64,6 +64,7 @@ struct SimulatedCluster {
             configuration.snapshotCatchUpEntries = catchUp
             configuration.segmentBytes = 32 << 10
             if hasSmallBuffers { (configuration.maximumQueuedLogBytes, configuration.maximumUnsyncedBytes) = (200, 2000) }
+            if hasSmallBuffers { configuration.appliedBytesPerTurn = 100 }
             configuration.initialAdvertisePeerURLs = ["http://\(names[number]):2380"]
             configuration.advertiseClientURLs = ["http://\(names[number]):2379"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }
