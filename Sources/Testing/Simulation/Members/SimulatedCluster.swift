@@ -214,6 +214,14 @@ struct SimulatedCluster {
         if self.members[number].isUp { self.members[number].events.append(event) }
     }
 
+    private mutating func endAfterDiskFailure(_ member: SimulatedMember) {
+        if member.disk.isStopped { return self.losePower(member) }
+        self.diskFailures += 1
+        self.trace.note(5, UInt64(member.number))
+        member.end(until: self.now + .milliseconds(.random(in: 50...1500, using: &self.random)))
+        self.network.forget(member.number)
+    }
+
     private mutating func turn(_ member: SimulatedMember) {
         var sent: [RaftMessage] = []
         var broken: RaftMessage?
@@ -229,13 +237,8 @@ struct SimulatedCluster {
             self.take(effects, of: member)
         } catch {
             // What was sent before the disk failed is on its way.
-            if member.disk.isStopped {
-                self.losePower(member)
-            } else if member.diskFails {
-                self.diskFailures += 1
-                self.trace.note(5, UInt64(member.number))
-                member.end(until: self.now + .milliseconds(.random(in: 50...1500, using: &self.random)))
-                self.network.forget(member.number)
+            if member.disk.isStopped || member.diskFails {
+                self.endAfterDiskFailure(member)
             } else {
                 self.violate("member \(member.number) had to stop: \(error)")
                 self.end(member)
@@ -342,6 +345,8 @@ struct SimulatedCluster {
             member.pausedUntil = .zero
             member.diskThreads?.stallLog(until: .zero)
             member.diskThreads?.stallDatabase(until: .zero)
+            // A failure that is still on its way to the member would stop it later, on a disk that works.
+            if member.diskThreads?.hasFailure == true { self.endAfterDiskFailure(member) }
             member.mendDisk()
             if !member.isUp { member.restartAt = self.now }
         }

@@ -56,6 +56,11 @@ struct SimulatedDiskThreads {
 
     var isIdle: Bool { self.log.isIdle && self.database.isIdle }
 
+    /// Whether a job has failed, and the member does not know yet.
+    var hasFailure: Bool {
+        (self.log.results + self.database.results).contains { if case .diskFailed = $0.event { true } else { false } }
+    }
+
     mutating func add(_ write: LogWrite) { self.log.waiting.append(write) }
     mutating func add(_ sync: DatabaseSync) { self.database.waiting.append(sync) }
 
