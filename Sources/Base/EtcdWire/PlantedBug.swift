@@ -8,7 +8,9 @@ public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     case answersBeforeSync, writesLate, forgetsHardState, forgetsVote, sendsOldDatabase, appliedIndexLate
     // The order of writes on other threads
     case appliesBeforeSync, logsSnapshotBeforeSync, logsOlderSnapshot, installsDuringSync, reusesUnsyncedPages
-    case overwritesDurableMeta
+    case overwritesDurableMeta, leadsBeforeVoteIsDurable
+    // Slow disks
+    case pausesLeasesOnSlowDisk, transfersToEquallySlowMember
     // The member
     case readsLocally, repeatsRequestIDs
     // The store
