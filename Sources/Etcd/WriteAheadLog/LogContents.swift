@@ -12,6 +12,10 @@ public struct LogContents: Sendable {
     public var snapshots: [WALSnapshot] = []
     /// The index of the last entry, wherever it stands.
     public var lastIndex: UInt64 = 0
+    /// The last snapshot record, if no hard state follows it. A crash may have come between the two.
+    package var trailingSnapshot: WALSnapshot?
+
+    package init() {}
 
     /// The snapshots that may be started from: those at or below the commit index. Newest last.
     public var validSnapshots: [WALSnapshot] {
@@ -24,6 +28,8 @@ struct LogBuilder {
     private var contents = LogContents()
     private let start: WALSnapshot?
     private var hasStart = false
+    /// The term of the last entry that was written at the index of `start`.
+    private var termAtStart: UInt64?
 
     /// - Parameter start: Collect the entries after this snapshot; nil: none.
     init(after start: WALSnapshot?) {
@@ -33,11 +39,19 @@ struct LogBuilder {
     mutating func add(_ item: LogItem, _ directory: String) throws(WALError) {
         switch item.kind {
         case .metadata(let metadata): self.contents.metadata = metadata
-        case .state(let state): self.contents.state = state
+        case .state(let state):
+            self.contents.state = state
+            self.contents.trailingSnapshot = nil
         case .crc: break
         case .entry(let entry):
             self.contents.lastIndex = entry.index
-            guard let start, entry.index > start.index else { return }
+            guard let start else { return }
+            guard entry.index > start.index else {
+                // An entry replaces all entries from its index on, including those after the snapshot.
+                self.contents.entries.removeAll()
+                self.termAtStart = entry.index == start.index ? entry.term : nil
+                return
+            }
             let place = entry.index - start.index - 1
             guard place <= UInt64(self.contents.entries.count) else {
                 throw item.error(.gap, directory, "an entry leaves a gap behind it")
@@ -47,11 +61,14 @@ struct LogBuilder {
             self.contents.entries.append(entry)
         case .snapshot(let snapshot):
             self.contents.snapshots.append(snapshot)
+            self.contents.trailingSnapshot = snapshot
             guard let start, snapshot.index == start.index else { return }
             guard snapshot.term == start.term else {
                 throw item.error(
                     .snapshotNotFound, directory, "the log's snapshot at index \(start.index) has a different term")
             }
+            // A leader's snapshot replaces a log that conflicts with it, including the entries after its index.
+            if let term = self.termAtStart.take(), term != start.term { self.contents.entries.removeAll() }
             self.hasStart = true
         }
     }

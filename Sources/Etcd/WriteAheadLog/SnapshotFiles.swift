@@ -121,13 +121,12 @@ public struct SnapshotFiles: Sendable {
         }
     }
 
-    /// Removes all but the newest `count` states, and all but the newest `count` received databases, as etcd does.
+    /// Removes all but the newest `count` states. Received databases are kept, because one may be waiting to be installed.
     public func purge(keeping count: Int) throws(WALError) {
         precondition(count > 0, "one state is kept at least")
         let states = try self.list().dropLast(count).map(self.path)
-        let databases = try self.receivedDatabases().dropLast(count).map(self.receivedDatabasePath)
         try WALError.onDisk { () throws(DiskError) in
-            for path in states + databases { try self.disk.remove(path) }
+            for path in states { try self.disk.remove(path) }
         }
     }
 

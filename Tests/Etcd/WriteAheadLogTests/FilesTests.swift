@@ -77,7 +77,7 @@ import Testing
         #expect(try files.receivedDatabases() == [7, 20, 300])
         try files.purge(keeping: 2)
         #expect(try files.list().map(\.index) == [20, 30])
-        #expect(try files.receivedDatabases() == [20, 300])
+        #expect(try files.receivedDatabases() == [7, 20, 300])
         try files.purge(before: 30)
         #expect(try files.list().map(\.index) == [30])
         #expect(try disk.list("/snap").contains("db"))
