@@ -125,7 +125,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("ChaosTests", "EtcdAPI EtcdClient EtcdWire Linearizability Platform TestSupport"),
         Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOEmbedded"),
         Module("GatewayTests", "EtcdWire Gateway Platform", exclude: ["Answers"]),
-        Module("MemberCoreTests", "Bolt EtcdWire MemberCore Platform Raft Store"),
+        Module("MemberCoreTests", "Bolt EtcdWire MemberCore Platform Raft Store WriteAheadLog"),
         Module(
             "MemberTests",
             "Bolt Certificates Domain EtcdAPI EtcdClient EtcdWire Gateway HTTPServer Member MemberCore Platform Recovery",
@@ -285,7 +285,7 @@ let settings: [SwiftSetting] =
     if name.hasSuffix("Tests") {
         return .testTarget(name: name, dependencies: dependencies, path: path, exclude: module.exclude, swiftSettings: settings)
     }
-    return ["quorate", "Benchmarks"].contains(name)
+    return ["quorate", "Benchmarks", "PlantedBugs"].contains(name)
         ? .executableTarget(name: name, dependencies: dependencies, path: path, swiftSettings: settings)
         : .target(name: name, dependencies: dependencies, path: path, swiftSettings: settings)
 }
@@ -310,6 +310,11 @@ if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore {
         "Simulation Store")
     targets.append(.systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]))
     targets.append(target(benchmarks, in: "Benchmarks/Sources"))
+}
+
+// Only `scripts/planted` compiles the planted bugs, and the program that chooses one.
+if Context.environment["QUORATE_PLANTED"] != nil {
+    targets.append(target(Module("PlantedBugs", "EtcdWire Simulation"), in: "Tests/Testing"))
 }
 
 let package = Package(

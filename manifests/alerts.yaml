@@ -143,7 +143,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: More than half of a member's database is free pages, which count towards its quota."
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: More than half of a member's database is free pages, which etcd counts towards its quota."
       description: "Defragment the members one at a time, for example with a schedule in spec.maintenance. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#fragmented"
   - alert: EtcdDiskFilling

@@ -65,6 +65,15 @@ extension RaftNode {
         if self.tracker.members[position].state == .replicate { self.tracker.members[position].becomeProbe() }
     }
 
+    /// Reports that the driver sends its state at `index` in place of the storage's older snapshot. Replication then continues
+    /// after that index, and the log before it need not be kept.
+    package mutating func reportSnapshot(_ id: UInt64, isAt index: UInt64) {
+        guard self.role == .leader, let position = self.tracker.position(id),
+            self.tracker.members[position].state == .snapshot
+        else { return }
+        self.tracker.members[position].becomeSnapshot(at: index)
+    }
+
     /// How the sending of a snapshot ended. Must be called for each.
     public mutating func reportSnapshot(_ id: UInt64, succeeded: Bool) {
         guard self.role == .leader, let position = self.tracker.position(id),

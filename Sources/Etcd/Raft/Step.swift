@@ -195,8 +195,10 @@ extension RaftNode {
 
     // MARK: Sending
 
-    /// Puts a message out, with this member's id and term. Answers by which others decide wait for what they rest on to be
-    /// durable, refusals too.
+    /// Queues a message, with this member's ID and term.
+    ///
+    /// Responses to appends and votes wait until all earlier state is durable, and so do vote requests. Otherwise a candidate
+    /// could lead a term that it forgets in a crash, win that term again, and write other entries at the same indexes.
     mutating func send(_ message: consuming RaftMessage) {
         if message.from == 0 { message.from = self.id }
         switch message.kind {
@@ -206,7 +208,8 @@ extension RaftNode {
         default: message.term = self.term
         }
         switch message.kind {
-        case .appendResponse, .voteResponse, .preVoteResponse: self.messagesAfterAppend.append(message)
+        case .vote where !planted(.leadsBeforeVoteIsDurable), .appendResponse, .voteResponse, .preVoteResponse:
+            self.messagesAfterAppend.append(message)
         default:
             precondition(message.to != self.id, "\(message.kind) to oneself")
             self.messages.append(message)

@@ -107,6 +107,12 @@ extension Store {
         return LeaseKeepAliveResponse(header: self.header, id: lease.id, ttl: lease.ttl)
     }
 
+    /// Gives a lease that has not expired its full TTL again, without counting a renewal.
+    package mutating func extendLease(_ id: Int64, uptime: Duration) {
+        guard let lease = self.leases[id], lease.deadline > uptime.inNanoseconds else { return }
+        self.setDeadline(of: lease, to: Self.deadline(lease.ttl, from: uptime))
+    }
+
     public func leaseTimeToLive(_ request: LeaseTimeToLiveRequest, uptime: Duration) -> LeaseTimeToLiveResponse {
         guard let lease = self.leases[request.id] else {
             return LeaseTimeToLiveResponse(header: self.header, id: request.id, ttl: -1)

@@ -219,7 +219,9 @@ extension Scenario {
         case .restart:
             return await self.restart(&runner)
         case .write(let count):
-            return await self.write(count, &runner)
+            let written = await runner.world.machine.write(count)
+            await runner.turn(name, for: Self.refresh)
+            return written == count
         case .fill:
             guard await runner.world.machine.fill() else { return false }
             return await runner.run(name) { standing, cluster in
@@ -234,21 +236,6 @@ extension Scenario {
             return await runner.run(name) { _, cluster in cluster == nil }
         }
         return await runner.run(name, until: Self.isSettled)
-    }
-
-    /// Whether all writes are acknowledged.
-    ///
-    /// A member that joins after ``Step/fill`` replays those writes, and reaches its quota as the others did. Writes that are
-    /// refused for this reason must succeed once the controller has had time to free the space.
-    private func write(_ count: Int, _ runner: inout Runner) async -> Bool {
-        let machine = runner.world.machine
-        let before = await machine.writesRefusedForSpace
-        var written = await machine.write(count)
-        await runner.turn(Self.cluster, for: Self.refresh)
-        if self.steps.contains(where: { if case .fill = $0 { true } else { false } }) {
-            written += await machine.write(await machine.writesRefusedForSpace - before)
-        }
-        return written == count
     }
 
     private func takeSnapshot(_ name: String, _ runner: inout Runner) async -> Bool {

@@ -18,7 +18,11 @@ final class CoreCluster {
 
         /// While these are set, its WAL writes or its database syncs wait.
         var (isLogStalled, isDatabaseStalled) = (false, false)
-        fileprivate var writes: [LogWrite] = []
+        /// How many steps each sync of its WAL takes.
+        var logSyncSteps = 0
+        fileprivate(set) var writes: [LogWrite] = []
+        /// The writes that a slow WAL is working on, and the step in which they are durable.
+        private var syncing: (writes: [LogWrite], until: Int)?
         fileprivate var sync: DatabaseSync?
 
         /// Whom it knows itself to be connected with.
@@ -37,11 +41,15 @@ final class CoreCluster {
         }
 
         /// Does the work of its disk threads.
-        fileprivate func runDiskThreads() -> [MemberCore.Event] {
+        fileprivate func runDiskThreads(step: Int) -> [MemberCore.Event] {
             var events: [MemberCore.Event] = []
-            if !self.isLogStalled, !self.writes.isEmpty {
-                if let event = self.core.logWriter.write(self.writes) { events.append(event) }
+            if self.syncing == nil, !self.isLogStalled, !self.writes.isEmpty {
+                self.syncing = (self.writes, step + self.logSyncSteps)
                 self.writes = []
+            }
+            if let syncing, syncing.until <= step {
+                self.syncing = nil
+                if let event = self.core.logWriter.write(syncing.writes) { events.append(event) }
             }
             if !self.isDatabaseStalled, let sync = self.sync.take() { events.append(sync.run()) }
             return events
@@ -214,7 +222,7 @@ final class CoreCluster {
             // A disk that is not stalled takes no time.
             repeat {
                 try self.turn(number, events)
-                events = machine.runDiskThreads()
+                events = machine.runDiskThreads(step: Int(self.uptime / Self.heartbeat))
             } while !events.isEmpty || machine.core.isApplying
             guard !self.holdsTransfers else { continue }
             for (from, transfer) in self.transfers { try self.deliver(transfer, from: from) }

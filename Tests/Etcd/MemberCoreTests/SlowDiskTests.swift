@@ -118,17 +118,106 @@ struct SlowDiskTests {
         #expect(try cluster.run(upTo: .seconds(3)) { slow.revision == 31 })
     }
 
-    @Test("Leases do not expire while the leader's WAL is stalled")
-    func leases() throws {
+    @Test("While the WAL is slow or stalled, a lease expires unless it is renewed", arguments: [true, false])
+    func leases(isStalled: Bool) throws {
         let (cluster, _) = try Self.started(1)
-        #expect(Self.succeeded(try cluster.ask(0, .leaseGrant(LeaseGrantRequest(ttl: 5, id: 1)))))
-        cluster.machines[0].isLogStalled = true
-        _ = cluster.call(0, Self.put("a"))
-        try Self.wait(cluster, seconds: 10)
-        cluster.machines[0].isLogStalled = false
-        try Self.wait(cluster, seconds: 1)
+        for id: Int64 in [1, 2] { #expect(Self.succeeded(try cluster.ask(0, .leaseGrant(LeaseGrantRequest(ttl: 5, id: id))))) }
+        cluster.machines[0].isLogStalled = isStalled
+        cluster.machines[0].logSyncSteps = 6
+        for step in 0..<80 {
+            _ = cluster.call(0, Self.put("a"))
+            if step % 10 == 0 { cluster.keepAlive(0, 1) }
+            if step == 60 { cluster.machines[0].isLogStalled = false }
+            try cluster.step()
+        }
         #expect(cluster.machines[0].leases == [1])
-        #expect(try cluster.run(upTo: .seconds(7)) { cluster.machines[0].leases.isEmpty })
+        #expect(cluster.renewals == Array(repeating: 5, count: 8))
+    }
+
+    @Test("A lease does not expire while its renewal waits for the leader's WAL")
+    func waitingRenewal() throws {
+        let (cluster, leader) = try Self.started(3)
+        #expect(Self.succeeded(try cluster.ask(leader, .leaseGrant(LeaseGrantRequest(ttl: 3, id: 1)))))
+        // The followers are too slow to take over, and commit without the leader.
+        for machine in cluster.machines { machine.logSyncSteps = 8 }
+        cluster.machines[leader].isLogStalled = true
+        _ = cluster.call(leader, Self.put("a"))
+        try Self.wait(cluster, seconds: 2)
+        cluster.keepAlive(leader, 1)
+        try Self.wait(cluster, seconds: 1)
+        #expect(cluster.renewals.isEmpty)
+        cluster.machines[leader].isLogStalled = false
+        try Self.wait(cluster, seconds: 3)
+        #expect(cluster.renewals == [3] && cluster.machines.allSatisfy { $0.leases == [1] })
+    }
+
+    /// Writes once per step.
+    private static func write(_ cluster: CoreCluster, seconds: Int) throws {
+        for _ in 0..<(seconds * 10) {
+            if let leader = cluster.leader { _ = cluster.call(leader, Self.put("a")) }
+            try cluster.step()
+        }
+    }
+
+    @Test("If all disks are equally slow, the leader stays", arguments: [7, 15])
+    func equallySlow(syncSteps: Int) throws {
+        let (cluster, leader) = try Self.started(3)
+        let term = cluster.machines[leader].core.raft.term
+        for (number, machine) in cluster.machines.enumerated() {
+            // The disks do not sync in step.
+            machine.logSyncSteps = syncSteps + (number == leader ? 1 : 0)
+        }
+        try Self.write(cluster, seconds: 40)
+        #expect(cluster.machines.map { $0.core.raft.term } == [term, term, term])
+        #expect(cluster.machines[leader].revision > 300)
+    }
+
+    @Test("A leader with a slow disk transfers its leadership once, to the member with a fast one")
+    func oneFastMember() throws {
+        let (cluster, leader) = try Self.started(3)
+        let (term, fast) = (cluster.machines[leader].core.raft.term, (leader + 2) % 3)
+        for number in 0..<3 where number != fast { cluster.machines[number].logSyncSteps = 7 }
+        try Self.write(cluster, seconds: 40)
+        #expect(cluster.leader == fast && cluster.machines[fast].core.raft.term == term + 1)
+    }
+
+    @Test("If every member's database is stalled, leadership does not circulate")
+    func allDatabasesStalled() throws {
+        let (cluster, leader) = try Self.started(3) { ($0.maximumUnsyncedBytes, $0.snapshotCount) = (1000, 1) }
+        let term = cluster.machines[leader].core.raft.term
+        for machine in cluster.machines { machine.isDatabaseStalled = true }
+        #expect(Self.succeeded(try cluster.ask(leader, Self.put("a", size: 2000))))
+        try Self.wait(cluster, seconds: 120)
+        #expect(cluster.leader != nil && cluster.machines.allSatisfy { $0.core.raft.term <= term + 1 })
+    }
+
+    @Test("A follower with a stalled WAL is sent the database once, and keeps no spare copy")
+    func stalledFollower() throws {
+        let (cluster, leader) = try Self.started(3) { ($0.snapshotCount, $0.snapshotCatchUpEntries) = (10, 5) }
+        let follower = cluster.machines[(leader + 1) % 3]
+        cluster.cutOff = [(leader + 1) % 3]
+        try Self.write(cluster, seconds: 4)
+        follower.isLogStalled = true
+        cluster.cutOff = []
+        try Self.write(cluster, seconds: 20)
+        follower.isLogStalled = false
+        #expect(try cluster.run { Set(cluster.machines.map(\.revision)).count == 1 })
+        #expect(cluster.snapshotsSent == 1)
+        #expect(try !follower.disk.list("/m\((leader + 1) % 3)/member/snap").contains { $0.hasSuffix(".snap.db") })
+    }
+
+    @Test("A member whose term is not durable does not lead")
+    func stalledCandidate() throws {
+        let (cluster, leader) = try Self.started(3)
+        let candidate = cluster.machines[(leader + 1) % 3]
+        let term = candidate.core.raft.term
+        candidate.isLogStalled = true
+        _ = cluster.call(leader, .moveLeader(MoveLeaderRequest(targetID: candidate.id)))
+        try Self.wait(cluster, seconds: 10)
+        #expect(candidate.core.raft.role == .candidate && candidate.core.raft.term == term + 1)
+        #expect(cluster.leader == leader && cluster.machines[leader].core.raft.term == term)
+        candidate.isLogStalled = false
+        #expect(try cluster.run(upTo: .seconds(1)) { candidate.core.isLeader })
     }
 
     @Test("The first failed sync stops the member", arguments: [true, false])

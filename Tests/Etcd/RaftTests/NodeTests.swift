@@ -55,6 +55,17 @@ import Testing
         messages.filter { $0.kind == .append && $0.to == peer }.map { $0.entries.map(\.index) }
     }
 
+    @Test("A candidate asks for votes only after its term and vote are stored", arguments: [true, false])
+    func voteRequestsWaitForStorage(isAsynchronous: Bool) throws {
+        let configuration = Self.configuration { $0.asyncStorageWrites = isAsynchronous }
+        var node = try RaftNode(configuration: configuration, storage: Self.storage(voters: [1, 2, 3]))
+        node.campaign()
+        let ready = node.ready()
+        let waiting = ready.storageAppend?.responses ?? ready.messagesAfterAppend
+        #expect(ready.messages.isEmpty && ready.mustSync)
+        #expect(waiting.filter { $0.kind == .vote }.map(\.to) == [2, 3])
+    }
+
     // MARK: Limits
 
     @Test func messagesAreLimitedInBytes() throws {

@@ -34,7 +34,7 @@ extension TroubleKind {
         })
 
     static let fragmented = TroubleKind(
-        "Fragmented", "More than half of a member's database is free pages, which count towards its quota.",
+        "Fragmented", "More than half of a member's database is free pages, which etcd counts towards its quota.",
         advice: "Defragment the members one at a time, for example with a schedule in spec.maintenance.",
         read: { history in history.level { $0.freeShare } },
         judge: { view in
@@ -56,7 +56,7 @@ extension TroubleKind {
             // They count towards it, and nothing else has to be done about it.
             let share = latest?.quotaShare ?? 0
             let isNear = share >= 0.8
-            let quota = isNear ? "The file uses \(MetricText.percent(share)) of its quota, at which writes are refused. " : ""
+            let quota = isNear ? "The file uses \(MetricText.percent(share)) of its quota, at which etcd refuses writes. " : ""
             return FoundTrouble(
                 reason: "FreePages",
                 message:

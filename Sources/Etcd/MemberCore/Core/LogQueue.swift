@@ -20,6 +20,8 @@ struct LogQueue {
     private(set) var hardState: HardState
     /// The index of the newest snapshot that is recorded in the WAL.
     private(set) var recordedSnapshot: UInt64
+    /// How many of the pending writes record a leader's snapshot.
+    private var receivedSnapshots = 0
 
     init(hardState: HardState, snapshot: UInt64) {
         self.hardState = hardState
@@ -29,6 +31,8 @@ struct LogQueue {
     /// When the oldest write that is not durable was requested.
     var waitingSince: Duration? { self.pending.first { $0.write.number > self.durableNumber }?.since }
     var hasSnapshot: Bool { self.pending.contains { $0.write.snapshot != nil } }
+    /// Whether a leader's snapshot waits to be recorded or installed.
+    var hasReceivedSnapshot: Bool { self.receivedSnapshots > 0 }
     /// The oldest write, if it is durable.
     var nextDurable: Pending? { self.pending.first.flatMap { $0.write.number <= self.durableNumber ? $0 : nil } }
 
@@ -38,6 +42,7 @@ struct LogQueue {
         write.number = self.lastNumber
         write.isAwaited = !responses.isEmpty || write.snapshot != nil
         self.hardState = write.hardState ?? self.hardState
+        if case .received = write.snapshot { self.receivedSnapshots += 1 }
         let numbered = write
         if numbered.isAwaited {
             let bytes = numbered.entries.reduce(0) { $0 + $1.data.count }
@@ -53,6 +58,7 @@ struct LogQueue {
     mutating func removeFirst() {
         let first = self.pending.removeFirst()
         self.bytes -= first.bytes
+        if case .received = first.write.snapshot { self.receivedSnapshots -= 1 }
         switch first.write.snapshot {
         case .own(let snapshot), .received(let snapshot): self.recordedSnapshot = snapshot.metadata.index
         case nil: break

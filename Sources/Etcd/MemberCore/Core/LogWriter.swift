@@ -1,4 +1,4 @@
-internal import EtcdWire
+package import EtcdWire
 internal import WriteAheadLog
 
 /// A request to write to the WAL. A member's writes are numbered, and carried out in order by its ``LogWriter``.
@@ -13,9 +13,12 @@ package struct LogWrite: Sendable {
     var number: UInt64 = 0
     var snapshot: Snapshot?
     var entries: ArraySlice<RaftEntry> = []
-    var hardState: HardState?
+    package internal(set) var hardState: HardState?
     /// Whether the member waits for the result. It does not wait for a new commit index alone.
     var isAwaited = true
+
+    /// Whether it has entries or a snapshot. A hard state alone needs a sync only if its term or vote is new.
+    package var hasData: Bool { self.snapshot != nil || !self.entries.isEmpty }
 }
 
 /// Writes a member's WAL, away from the thread that runs Raft.

@@ -35,6 +35,9 @@ extension MemberCore {
                 return self.effects.keepAlives.append((stream, .failure(error)))
             }
             if !self.isLeader, self.leader != 0 { return self.effects.forwards.append(.keepAlive(stream, request)) }
+            // The response waits for this member's WAL, and followers can commit a revocation without it.
+            let leaseTime = self.leaseTime
+            self.withStore { $0.extendLease(request.id, uptime: leaseTime) }
             self.reads.add(.keepAlive(stream, request), until: self.uptime + self.requestTimeout)
         case .passwordChecked(let check, let isRight): self.continueLogin(check, isRight: isRight)
         case .message(let message): self.step(message)
@@ -60,8 +63,8 @@ extension MemberCore {
 
     /// What is refused came from a peer that is wrong, or from a stranger; it does no harm, and nobody is told.
     private mutating func step(_ message: RaftMessage) {
-        guard message.to == self.identity.memberID else { return }
         if message.kind == .snapshot, !self.canInstall(message) { return }
+        guard message.to == self.identity.memberID else { return }
         if message.kind == .append, !message.entries.isEmpty, self.isBacklogged { return }
         if message.kind == .proposal, self.holdsProposals {
             return self.postponed.add(message, until: self.uptime + self.requestTimeout)
@@ -78,9 +81,9 @@ extension MemberCore {
     /// Whether a leader's state can take the place of this member's: raft goes over to it at once, and there is no way back.
     private func canInstall(_ message: RaftMessage) -> Bool {
         guard let metadata = message.snapshot?.metadata else { return false }
+        let hasDatabase = self.files.recordReceived(metadata.index)
         // One that is out of date is answered and not installed.
-        return metadata.index <= self.raft.committed
-            || metadata.confState.voters.contains(message.from) && self.files.hasReceived(metadata.index)
+        return metadata.index <= self.raft.committed || metadata.confState.voters.contains(message.from) && hasDatabase
     }
 
     private mutating func respond(_ caller: Caller, _ response: Response) {
@@ -178,7 +181,16 @@ extension MemberCore {
                 return self.respond(caller, .failure(error))
             }
         }
-        if let error = self.overQuota(operation) ?? self.invalid(operation) { return self.respond(caller, .failure(error)) }
+        guard self.exceedsQuota(operation) else { return self.submit(caller, operation, kind, header) }
+        self.beginQuotaCheck(caller, operation, kind, header)
+    }
+
+    /// Adds a client's request to this turn's proposals. Its user and the quota have been checked.
+    mutating func submit(
+        _ caller: Caller, _ operation: InternalRaftRequest.Operation, _ kind: Proposals.Kind, _ header: RequestHeader
+    ) {
+        if let error = self.invalid(operation) { return self.respond(caller, .failure(error)) }
+        var header = header
         let id = self.proposals.add(caller, kind, until: self.uptime + self.requestTimeout)
         header.id = id
         InternalRaftRequest(operation: operation, header: header).encode(into: &self.writer)
@@ -195,22 +207,6 @@ extension MemberCore {
         var header = self.store.rootHeader
         header.id = self.proposals.makeID()
         self.ownBatch.append(InternalRaftRequest(operation: operation, header: header).encoded())
-    }
-
-    /// A request that would make a full database larger raises the alarm instead.
-    private mutating func overQuota(_ operation: InternalRaftRequest.Operation) -> StoreError? {
-        let cost: Int
-        switch operation {
-        case .put(let put): cost = put.cost
-        case .txn(let txn): cost = txn.cost
-        case .leaseGrant: cost = 64
-        default: return nil
-        }
-        // A transaction that only deletes must get through.
-        guard cost > 0, self.files.sizeBytes + Int64(cost) > self.files.quotaBytes else { return nil }
-        self.propose(
-            .alarm(AlarmRequest(action: .activate, memberID: self.identity.memberID, alarm: .noSpace)))
-        return .noSpace
     }
 
     private mutating func freeLeaseID() -> Int64 {
@@ -247,6 +243,7 @@ extension MemberCore {
                 self.forward(.timeToLive(caller, request, who), caller)
             case .call(let caller, let request, let who): self.respond(caller, self.response(to: request, who))
             case .permission(let caller, let txn, let who): self.proposeIfPermitted(caller, txn, by: who)
+            case .quota(let check): self.quotaChecks.append(check)
             case .keepAlive(let stream, let request):
                 let (answer, uptime) = (self.isLeader, self.leaseTime)
                 guard answer else {
@@ -263,6 +260,7 @@ extension MemberCore {
     mutating func refuse(_ read: Reads.Read, _ error: StoreError) {
         switch read {
         case .call(let caller, _, _), .permission(let caller, _, _): self.respond(caller, .failure(error))
+        case .quota(let check): self.respond(check.caller, .failure(error))
         case .keepAlive(let stream, _): self.effects.keepAlives.append((stream, .failure(error)))
         }
     }
@@ -309,25 +307,7 @@ extension EntryContent {
     }
 }
 
-extension PutRequest {
-    /// What etcd reckons a put to add to a database.
-    fileprivate var cost: Int { self.key.count + self.value.count + 256 }
-}
-
 extension TxnRequest {
-    fileprivate var cost: Int {
-        func cost(_ operations: [RequestOp]) -> Int {
-            operations.reduce(0) { sum, operation in
-                switch operation {
-                case .put(let put): sum + put.cost
-                case .txn(let nested): sum + nested.cost
-                case .range, .deleteRange: sum
-                }
-            }
-        }
-        return max(cost(self.success), cost(self.failure))
-    }
-
     /// Whether every range may be answered from what this member has.
     fileprivate var isSerializable: Bool {
         (self.success + self.failure).allSatisfy { operation in

@@ -9,7 +9,7 @@ package import Store
 /// machine serves clients and runs in a simulation.
 ///
 /// A turn does not wait for a sync. It hands out WAL writes and database syncs, and their results are events of later turns.
-/// An entry is applied, and so acknowledged, only when it is committed and durable here.
+/// `MemberCore+Durability.swift` lists what must be durable before each message, response, role change and file removal.
 package struct MemberCore: ~Copyable {
     /// Who waits for an answer, by a number that the core's owner chose.
     package typealias Caller = Int
@@ -91,6 +91,10 @@ package struct MemberCore: ~Copyable {
     var proposals: Proposals
     var reads: Reads
     var catchingUp = CatchingUp()
+    /// Nil unless this member leads.
+    var followerLags: FollowerLags?
+    /// Writes that wait for an exact quota check, oldest first.
+    var quotaChecks: [QuotaCheck] = []
     var contacts = PeerContacts()
     /// The transaction rules of each other member's release, as last reported.
     private var peerRules: [UInt64: TxnRules] = [:]
@@ -126,7 +130,7 @@ package struct MemberCore: ~Copyable {
     /// Whether the running database sync has succeeded, until the turn has acted on that.
     var hasSynced = false
     var uptime: Duration
-    /// What leases count by. It stands still while the member does: nobody can renew a lease then.
+    /// The clock of leases. It stops while the member's thread is suspended, because no renewal can be received then.
     private(set) var leaseTime: Duration
     var now = Timestamp(seconds: 0)
     private var lastTick: Duration
@@ -193,10 +197,10 @@ package struct MemberCore: ~Copyable {
     package mutating func turn(
         _ events: [Event], uptime: Duration, now: Timestamp, send: ([RaftMessage]) -> Void, write: (LogWrite) -> Void
     ) throws(MemberError) -> Effects {
-        // Turns follow each other within a heartbeat. After a suspend, or during a long WAL write, renewals are still to come.
+        // Turns follow each other within a heartbeat. After a suspend, renewals are still waiting to be read.
         let grace = self.configuration.electionTimeout / 2
-        let stall = min(self.files.log.waitingSince ?? self.uptime, self.uptime) + grace
-        self.leaseTime += max(.zero, min(uptime, stall) - self.uptime)
+        let pausedSince = planted(.pausesLeasesOnSlowDisk) ? self.files.log.waitingSince ?? self.uptime : self.uptime
+        self.leaseTime += max(.zero, min(uptime, pausedSince + grace) - self.uptime)
         self.uptime = uptime
         self.now = now
         let hasTicked = self.advanceTime()
@@ -206,7 +210,7 @@ package struct MemberCore: ~Copyable {
             if let failure { throw failure }
         }
         try self.completeWrites(send, write)
-        if hasTicked { self.resignIfDiskIsStalled() }
+        if hasTicked { self.transferLeadershipIfDiskIsSlow() }
         if hasTicked, self.isLeader, self.wasLeader { self.checkpointLeases() }
         // Just before it is proposed: a leader that is none any more would hand it to the new one, which has renewed the lease.
         // Nor by one so new that it has not renewed any yet.
@@ -232,6 +236,7 @@ package struct MemberCore: ~Copyable {
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
         self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady || self.files.isSyncDue
+            || !self.batch.isEmpty || !self.ownBatch.isEmpty
             || !self.pendingAuth.isEmpty && self.pendingAuth.isDue(applied: self.store.appliedIndex)
     }
 
@@ -244,7 +249,7 @@ package struct MemberCore: ~Copyable {
         // A member that was asleep does not catch up by more than one election.
         while self.uptime - self.lastTick >= interval {
             self.lastTick = ticks < 10 ? self.lastTick + interval : self.uptime
-            self.raft.tick()
+            if !self.isElectionTimerPaused { self.raft.tick() }
             ticks += 1
         }
         guard ticks > 0 else { return false }
@@ -293,11 +298,15 @@ package struct MemberCore: ~Copyable {
         guard self.isLeader != self.wasLeader else { return }
         self.wasLeader = self.isLeader
         self.revoking = [:]
+        self.followerLags = self.isLeader ? FollowerLags(since: self.uptime, self.configuration) : nil
         if self.isLeader { self.store.renewLeases(uptime: self.leaseTime + self.configuration.electionTimeout) }
     }
 
     /// Messages go out as they are, but for snapshots: with those goes the database as it is now.
     private mutating func post(_ messages: [RaftMessage], _ send: ([RaftMessage]) -> Void) throws(MemberError) {
+        // A leader sends another database to a follower that responds to heartbeats and stays behind its log. So a follower
+        // does not respond until it has installed the database that it has; an etcd member does not either.
+        let messages = self.files.log.hasReceivedSnapshot ? messages.filter { $0.kind != .heartbeatResponse } : messages
         guard !messages.isEmpty else { return }
         guard messages.contains(where: { $0.kind == .snapshot }) else { return send(messages) }
         send(messages.filter { $0.kind != .snapshot })
@@ -306,6 +315,7 @@ package struct MemberCore: ~Copyable {
             let metadata = RaftSnapshotMetadata(
                 confState: self.store.confState, index: self.store.appliedIndex, term: self.store.appliedTerm)
             message.snapshot = RaftSnapshot(data: self.store.v2Membership().json(), metadata: metadata)
+            self.raft.reportSnapshot(message.to, isAt: metadata.index)
             self.catchingUp.begin(message.to, at: metadata.index)
             do throws(StoreError) {
                 self.effects.snapshots.append(SnapshotTransfer(message: message, database: try self.snapshot()))
@@ -434,6 +444,8 @@ package struct MemberCore: ~Copyable {
             self.effects.answers.append((first.caller, first.answer))
             self.compacted.removeFirst()
         }
+        try self.continueQuotaChecks()
+        self.files.removeUnusedDatabases()
         self.continueDefragmentation()
         if let failure { throw failure }
         if self.files.wantsSnapshot(self.store.appliedIndex, self.configuration) {

@@ -1,16 +1,14 @@
 internal import Bolt
 internal import EtcdWire
+internal import Platform
 internal import Raft
 internal import Store
 internal import WriteAheadLog
 
 /// What a member keeps in its data directory, as etcd lays it out: `member/wal`, `member/snap/db` and `member/snap/*.snap`.
 ///
-/// Other threads write the WAL and sync the database. This decides what they do, in an order that any crash can interrupt:
-/// 1. An entry is applied only when it is durable in the WAL, so the database is never ahead of the WAL.
-/// 2. A snapshot is recorded in the WAL, and older segments are removed, only when the database that covers it is durable.
-/// 3. Snapshots are recorded in the order of their indexes.
-/// 4. The database file is replaced only between two syncs.
+/// Other threads write the WAL and sync the database. This decides what they do, in an order that any crash can interrupt;
+/// `MemberCore+Durability.swift` lists the rules.
 final class MemberFiles {
     let writer: LogWriter
     var log: LogQueue
@@ -33,6 +31,8 @@ final class MemberFiles {
     private var isSyncRequested = false
     /// The snapshot that waits for the next sync.
     private var nextSnapshot: RaftSnapshot?
+    /// The indexes of the databases that leaders have sent, until they are installed or removed.
+    private var receivedDatabases: [UInt64] = []
 
     /// Rows, bytes and time after which the database is committed. What is not committed is in the log. The member's thread
     /// copies a commit's pages to the page cache, so larger commits would delay requests.
@@ -153,9 +153,19 @@ final class MemberFiles {
         self.bytesSinceSnapshot = 0
     }
 
-    /// Whether the database that belongs to a leader's state has come. Where the disk does not say, it has not.
-    func hasReceived(_ index: UInt64) -> Bool {
-        (try? self.place.isThere(self.place.snapshots.receivedDatabasePath(index))) ?? false
+    /// Notes that a leader's snapshot has arrived, so that its database is removed if it is not installed.
+    /// - Returns: Whether the database is there. False also if the disk does not tell.
+    func recordReceived(_ index: UInt64) -> Bool {
+        self.receivedDatabases.append(index)
+        return (try? self.place.hasReceivedDatabase(index)) ?? false
+    }
+
+    /// Removes the received databases that Raft did not need. Every snapshot that Raft has accepted has been passed to ``add``.
+    func removeUnusedDatabases() {
+        guard !self.receivedDatabases.isEmpty, !self.log.hasReceivedSnapshot else { return }
+        // An installed database has another name by now. After any other error, the next start removes the file.
+        for index in self.receivedDatabases { try? self.place.disk.remove(self.place.snapshots.receivedDatabasePath(index)) }
+        self.receivedDatabases = []
     }
 
     /// Queues Raft's request to store entries, a hard state or a leader's snapshot.

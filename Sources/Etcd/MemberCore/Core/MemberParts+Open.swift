@@ -55,13 +55,12 @@ extension MemberParts {
         do throws(ConfChangeRefused) { try raft.bootstrap(changes) } catch { throw MemberError(.configuration, "\(error)") }
     }
 
-    /// Whether a log was made for a new cluster, and the machine stopped before anything stood in it: then nothing was ever
-    /// said either, and the cluster begins now.
+    /// Whether the WAL was created for a new cluster, and a crash came before its first write was complete. That write ends
+    /// with the first hard state, so the member has promised nothing, and begins the cluster again.
     private static func hasNotBegun(
-        _ contents: LogContents, _ start: WALSnapshot, _ applied: UInt64, _ members: [ClusterMember],
-        _ identity: MemberIdentity
+        _ contents: LogContents, _ applied: UInt64, _ members: [ClusterMember], _ identity: MemberIdentity
     ) -> Bool {
-        contents.lastIndex == 0 && start.index == 0 && applied == 0 && contents.state == HardState()
+        contents.lastIndex <= members.count && applied == 0 && contents.state == HardState()
             && MemberIdentity.clusterID(of: members.map(\.id)) == identity.clusterID
     }
 
@@ -99,15 +98,15 @@ extension MemberParts {
     static func reopen(
         _ place: MemberDirectory, _ configuration: MemberConfiguration, _ circumstances: Circumstances
     ) throws(MemberError) -> MemberParts {
-        let (summary, identity) = try self.readLog(place)
+        var (summary, identity) = try self.readLog(place)
         try place.makeDirectories()
         var backend = try place.openDatabase()
         var store = try self.store(backend, identity, configuration, circumstances.uptime)
-        if let newest = summary.validSnapshots.last, newest.index > store.appliedIndex {
-            // A crash came between noting that a leader's state was taken and taking it.
-            backend = try place.installReceived(newest.index, instead: backend)
+        if let index = try self.interruptedInstallation(summary, applied: store.appliedIndex, place) {
+            backend = try place.installReceived(index, instead: backend)
             store = try self.store(backend, identity, configuration, circumstances.uptime)
         }
+        summary.state.commit = max(summary.state.commit, store.appliedIndex)
         let logStart = try LogStart(summary, applied: store.appliedIndex, place)
         let start = logStart.snapshot
         let (log, contents): (WriteAheadLog, LogContents)
@@ -117,12 +116,8 @@ extension MemberParts {
         } catch {
             throw MemberError(error)
         }
-        guard max(contents.lastIndex, start.index) >= store.appliedIndex else {
-            throw MemberError(
-                .corrupt,
-                "\(place.log): ends with entry \(contents.lastIndex), but the database holds those up to \(store.appliedIndex)")
-        }
-        try place.removeParts()
+        try self.checkCoverage(contents, from: start, summary, applied: store.appliedIndex, place)
+        try place.removeSpareDatabases()
         var remarks = try logStart.moveDamagedAside(place)
         if let members = try LoggedMembers(contents, from: start, summary, place) { remarks += try members.restore(&store) }
         do throws(StoreError) { try store.restore(logStart.confState, then: contents.entries) } catch {
@@ -138,14 +133,23 @@ extension MemberParts {
             throw error
         }
         let metadata = RaftSnapshotMetadata(confState: store.confState, index: start.index, term: start.term)
-        var hardState = contents.state
-        // What is applied was committed, whether or not the log was told in time.
-        hardState.commit = max(hardState.commit, store.appliedIndex)
-        let storage = MemoryStorage(
-            hardState: hardState, snapshot: RaftSnapshot(data: [], metadata: metadata), entries: contents.entries)
-        var raft = try self.raft(identity, configuration, circumstances, storage, applied: store.appliedIndex)
         let first = configuration.initialClusterState == .new ? self.firstMembers(configuration) : []
-        if self.hasNotBegun(contents, start, store.appliedIndex, first, identity) { try self.bootstrap(&raft, first) }
+        let hasNotBegun = self.hasNotBegun(contents, store.appliedIndex, first, identity)
+        let hardState = hasNotBegun ? HardState() : RecoveredHardState.of(contents, from: start, applied: store.appliedIndex)
+        // Other readers of the WAL, etcd among them, ignore a snapshot that the stored commit index does not cover.
+        if contents.state.term < hardState.term || contents.state.commit < start.index {
+            do throws(WALError) {
+                try log.append([], hardState)
+                try log.sync()
+            } catch {
+                throw MemberError(error)
+            }
+        }
+        let storage = MemoryStorage(
+            hardState: hardState, snapshot: RaftSnapshot(data: [], metadata: metadata),
+            entries: hasNotBegun ? [] : contents.entries)
+        var raft = try self.raft(identity, configuration, circumstances, storage, applied: store.appliedIndex)
+        if hasNotBegun { try self.bootstrap(&raft, first) }
         let files = MemberFiles(
             log: log, place: place, backend: backend, configuration, lastSnapshot: start.index,
             hardState: hardState, uptime: circumstances.uptime)
@@ -153,6 +157,33 @@ extension MemberParts {
         return MemberParts(
             store: store, raft: raft, storage: storage, files: files, identity: identity,
             firstRequestID: circumstances.firstRequestID, remarks: remarks)
+    }
+
+    /// The index of a leader's snapshot that was recorded in the WAL, and whose database was not installed before a crash.
+    private static func interruptedInstallation(
+        _ summary: LogContents, applied: UInt64, _ place: MemberDirectory
+    ) throws(MemberError) -> UInt64? {
+        for case let snapshot? in [summary.trailingSnapshot, summary.validSnapshots.last] where snapshot.index > applied {
+            if try place.hasReceivedDatabase(snapshot.index) { return snapshot.index }
+        }
+        return nil
+    }
+
+    /// Checks that the WAL reaches the database, and that the two together reach the newest snapshot.
+    private static func checkCoverage(
+        _ contents: LogContents, from start: WALSnapshot, _ summary: LogContents, applied: UInt64, _ place: MemberDirectory
+    ) throws(MemberError) {
+        guard max(contents.lastIndex, start.index) >= applied else {
+            throw MemberError(
+                .corrupt, "\(place.log): ends with entry \(contents.lastIndex), but the database holds those up to \(applied)")
+        }
+        guard let newest = summary.validSnapshots.last, newest.index > applied,
+            !contents.entries.contains(where: { $0.index == newest.index && $0.term == newest.term })
+        else { return }
+        throw MemberError(
+            .corrupt,
+            "\(place.database): holds the entries up to \(applied), but the WAL continues from a snapshot at index "
+                + "\(newest.index), and \(place.snapshots.receivedDatabasePath(newest.index)) is missing; replace the member")
     }
 
     private static func readLog(_ place: MemberDirectory) throws(MemberError) -> (LogContents, MemberIdentity) {

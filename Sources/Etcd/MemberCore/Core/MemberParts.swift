@@ -78,6 +78,11 @@ package struct MemberDirectory {
         }
     }
 
+    /// Whether the database that a leader sent with its snapshot at `index` is there, and has not been installed.
+    func hasReceivedDatabase(_ index: UInt64) throws(MemberError) -> Bool {
+        try self.isThere(self.snapshots.receivedDatabasePath(index))
+    }
+
     /// Puts the database that a leader sent in the place of the member's own.
     func installReceived(_ index: UInt64, instead backend: BoltBackend) throws(MemberError) -> BoltBackend {
         do throws(DiskError) {
@@ -94,12 +99,12 @@ package struct MemberDirectory {
     /// What databases that peers are still sending are called.
     package static let partSuffix = ".part"
 
-    /// Clears away what a crash left of databases that peers were sending, or that was being defragmented. Nobody else may use
-    /// the directory.
-    func removeParts() throws(MemberError) {
+    /// Removes the copies of the database that an earlier run left: those from leaders, whole or partial, and that of a
+    /// defragmentation. The member has opened its own database and WAL, and nobody else uses the directory.
+    func removeSpareDatabases() throws(MemberError) {
         do throws(DiskError) {
             for name in try self.disk.list(self.snapshots.directory)
-            where name.hasSuffix(Self.partSuffix) || name.hasSuffix(BoltCopy.suffix) {
+            where name.hasSuffix(Self.partSuffix) || name.hasSuffix(BoltCopy.suffix) || name.hasSuffix(".snap.db") {
                 try self.disk.remove("\(self.snapshots.directory)/\(name)")
             }
         } catch {

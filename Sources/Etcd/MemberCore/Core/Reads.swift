@@ -9,6 +9,8 @@ struct Reads {
         /// A transaction that is proposed if its client has the permissions.
         case permission(MemberCore.Caller, TxnRequest, Credentials?)
         case keepAlive(StreamID, LeaseKeepAliveRequest)
+        /// A write that seems to exceed the quota.
+        case quota(QuotaCheck)
     }
 
     private struct Waiting {

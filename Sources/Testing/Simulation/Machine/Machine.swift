@@ -41,8 +41,6 @@ actor Machine {
     var places: [String: Place] = [:]
     var movedAside: [RemovedData] = []
     var clients = ClusterClients()
-    /// How many writes of ``write(_:)`` were refused because a database was full.
-    private(set) var writesRefusedForSpace = 0
     /// How many places, processes and moves there were: each gets a number of its own.
     var count = 0
     private var lastCall = 1 << 40
@@ -200,7 +198,6 @@ actor Machine {
             let (key, request) = self.clients.nextWrite()
             let response = self.ask(member, .put(request), timeout: .seconds(7))
             if self.clients.note(key, response) { acknowledged += 1 }
-            if case .failure(.noSpace) = response { self.writesRefusedForSpace += 1 }
         }
         return acknowledged
     }
