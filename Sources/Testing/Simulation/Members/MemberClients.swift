@@ -75,7 +75,9 @@ struct MemberClients {
 
     private mutating func makeRequest() -> EtcdRequest {
         let key = Array("k\(Int.random(in: 0..<5, using: &self.random))".utf8)
-        let value = Array("v\(self.nextCall)".utf8)
+        // Some values span several sectors, so that a crash can tear them.
+        let padding = self.random.chance(0.05) ? Int.random(in: 300...1500, using: &self.random) : 0
+        let value = Array("v\(self.nextCall)".utf8) + repeatElement(UInt8(ascii: "."), count: padding)
         let put = PutRequest(key: key, value: value, prevKv: self.random.chance(0.3))
         switch Int.random(in: 0..<100, using: &self.random) {
         case 0..<45: return .put(put)

@@ -1,6 +1,7 @@
 internal import EtcdWire
 internal import MemberCore
 internal import Platform
+internal import Raft
 
 /// What goes wrong, by chance.
 struct MemberFaults {
@@ -11,6 +12,15 @@ struct MemberFaults {
     private let diskRate: Double
     private let adminRate: Double
     private let stallRate: Double
+    /// The probability that several members crash at once, in each step.
+    private let outageRate: Double
+    /// The probability of a fault right after a member's term or role has changed. Those states last a few milliseconds, so faults
+    /// at random times hardly ever meet them.
+    private let electionFaultRate: Double
+    /// Each member's term and role in the previous step, by number.
+    private var roles: [Int: (term: UInt64, isLeader: Bool)] = [:]
+    /// When several members crash next.
+    private var outageAt: Duration?
     /// Of requests whose answers nobody looks at; clients' own are lower.
     private var nextCall = 1 << 40
 
@@ -23,6 +33,8 @@ struct MemberFaults {
         self.diskRate = [0, 0, 0.0005].randomElement(using: &self.random) ?? 0
         self.adminRate = [0, 0.0005].randomElement(using: &self.random) ?? 0
         self.stallRate = [0, 0.0005, 0.002].randomElement(using: &self.random) ?? 0
+        self.outageRate = [0, 0, 0.0005].randomElement(using: &self.random) ?? 0
+        self.electionFaultRate = [0, 0.2, 0.5].randomElement(using: &self.random) ?? 0
     }
 
     mutating func act(on cluster: inout SimulatedCluster) {
@@ -51,18 +63,48 @@ struct MemberFaults {
                     member.fillDisk(but: Int64.random(in: 0...20_000, using: &self.random))
                 }
             }
-            if self.random.chance(self.stallRate) { self.stallDisk(of: member, at: cluster.now) }
+            if self.random.chance(self.stallRate) { self.stallDisk(of: member, cluster) }
             if self.random.chance(self.adminRate) { self.administer(member, cluster) }
+            self.disturbElection(at: member, cluster)
+        }
+        if self.random.chance(self.outageRate) || self.outageAt.map({ $0 <= cluster.now }) == true {
+            self.crashSeveral(&cluster)
         }
         if cluster.members.count > 1, self.random.chance(self.cutRate) { self.cut(&cluster) }
     }
 
-    private mutating func stallDisk(of member: SimulatedMember, at now: Duration) {
-        let end = now + .milliseconds(Int.random(in: 50...2500, using: &self.random))
-        if self.random.chance(0.3) {
+    /// Stalls a member's WAL or database, for up to sixteen election timeouts. Leadership may be transferred meanwhile.
+    private mutating func stallDisk(of member: SimulatedMember, _ cluster: SimulatedCluster) {
+        let longest = self.random.chance(0.15) ? 8000 : 2000
+        let end = cluster.now + .milliseconds(Int.random(in: 50...longest, using: &self.random))
+        if self.random.chance(0.5) {
             member.diskThreads?.stallLog(until: end)
         } else {
             member.diskThreads?.stallDatabase(until: end)
+        }
+        guard self.random.chance(0.3), let target = cluster.members.randomElement(using: &self.random) else { return }
+        for leader in cluster.members where leader.withCore({ $0.isLeader }) == true {
+            self.nextCall += 1
+            leader.events.append(.call(self.nextCall, .moveLeader(MoveLeaderRequest(targetID: target.id))))
+        }
+    }
+
+    /// May stall the disk of a member that has entered a term, or crash several members soon after one has become the leader.
+    private mutating func disturbElection(at member: SimulatedMember, _ cluster: SimulatedCluster) {
+        guard let role = member.withCore({ (term: $0.raft.term, isLeader: $0.isLeader) }),
+            let before = self.roles.updateValue(role, forKey: member.number)
+        else { return }
+        if role.term > before.term, self.random.chance(self.electionFaultRate) { self.stallDisk(of: member, cluster) }
+        if role.isLeader, !before.isLeader, self.random.chance(self.electionFaultRate) {
+            self.outageAt = cluster.now + .milliseconds(Int.random(in: 0...30, using: &self.random))
+        }
+    }
+
+    /// A power failure of most or all members at once.
+    private mutating func crashSeveral(_ cluster: inout SimulatedCluster) {
+        self.outageAt = nil
+        for member in cluster.members where self.random.chance(0.8) {
+            cluster.crash(member, until: cluster.now + .milliseconds(Int.random(in: 50...1000, using: &self.random)))
         }
     }
 

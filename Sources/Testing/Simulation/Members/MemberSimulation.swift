@@ -7,12 +7,13 @@ internal import Platform
 /// answer; then all members must be alike, and what clients saw and what watches told must fit what is stored.
 ///
 /// What is looked at, and by whom:
-/// - One leader a term, and neither term nor commit goes back: `SimulatedCluster`, after every turn.
+/// - A term is won once, and equal index and term mean equal entries, across restarts: `RaftInvariants`, after every turn.
 /// - What is said is durable: acknowledged entries and given votes on the member's own disk before the message leaves, and
 ///   whatever a client or a watch is told on the disks of a quorum: `DurableLog`, which reads the disks.
 /// - Reads are linearizable, revisions never go back: `RevisionChecker` and `LinearizabilityChecker` on what clients saw.
 /// - Watches are ordered, unique, whole and resumable across members: `WatchChecker`; and tell everything in the end.
 /// - Leases keep their time, by a clock that no member has, and take their keys with them: `MemberLeases`.
+/// - On steadily slow disks, leadership settles and leases expire: `SlowDiskChecker`, between the first two parts.
 /// - All members hold the same: `HashKV` at the end; and every page of their databases is as it should be.
 /// - Once everything works, each member carries out a put, and all catch up, within 15 s.
 /// - The same seed gives the same trace: compared by the tests.
@@ -30,12 +31,15 @@ public struct MemberSimulation {
         public var holdsLeases: Bool
         /// Whether members go to another release of etcd and back all the while.
         public var changesReleases = false
+        /// Whether every sync of some or all members takes a large part of an election timeout.
+        let hasSlowDisks: Bool
 
         public init(seed: UInt64) {
             self.seed = seed
             var random = SeededRandom(seed: seed)
             self.members = random.chance(0.2) ? 1 : random.chance(0.25) ? 5 : 3
-            self.holdsLeases = random.chance(0.15)
+            self.hasSlowDisks = random.chance(0.25)
+            self.holdsLeases = random.chance(self.hasSlowDisks ? 0.5 : 0.1)
         }
     }
 
@@ -103,8 +107,21 @@ public struct MemberSimulation {
         }
         guard self.cluster.violations.isEmpty else { return }
         self.cluster.mend()
+        if options.hasSlowDisks { self.runOnSlowDisks() }
         self.leases?.settle(&self.cluster)
         self.clients.heal(&self.cluster)
+    }
+
+    /// Lets clients write until ``SlowDiskChecker`` has a result, and then makes the disks fast.
+    private mutating func runOnSlowDisks() {
+        var checker = SlowDiskChecker(at: self.cluster.now)
+        while self.cluster.violations.isEmpty, !checker.check(&self.cluster) {
+            self.clients.act(on: &self.cluster)
+            self.cluster.step()
+            self.clients.take(from: &self.cluster)
+            self.leases?.take(from: &self.cluster)
+        }
+        for member in self.cluster.members { member.syncTime = .zero }
     }
 
     private mutating func report(_ options: Options) -> Report {
@@ -121,7 +138,7 @@ public struct MemberSimulation {
         report.crashes = self.cluster.crashes
         report.snapshotsSent = self.cluster.snapshotsSent
         report.diskFailures = self.cluster.diskFailures
-        report.leaders = self.cluster.leaders.count
+        report.leaders = self.cluster.invariants.leaderCount
         report.trace = self.cluster.trace.value
         report.virtual = self.cluster.now
         report.releases = self.releases?.changes ?? 0

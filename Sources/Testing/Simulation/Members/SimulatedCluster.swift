@@ -17,8 +17,7 @@ struct SimulatedCluster {
     /// How often a member ended because its disk failed it.
     private(set) var diskFailures = 0
     private(set) var snapshotsSent = 0
-    /// Who led each term.
-    private(set) var leaders: [Term: UInt64] = [:]
+    private(set) var invariants = RaftInvariants()
     /// What was answered to clients in this step.
     var answers: [(member: Int, call: Int, answer: MemberCore.Response)] = []
     var watchMessages: [(member: Int, message: (stream: StreamID, response: WatchResponse))] = []
@@ -27,15 +26,8 @@ struct SimulatedCluster {
     /// When leaders are told next which releases the others are of; nil for never.
     private var nextVersions: Duration?
     private var random: SeededRandom
-    /// The last term and commit of each member's runs; neither goes back while it is up.
-    private var progress: [Int: (term: UInt64, commit: UInt64)] = [:]
     /// Who votes in each cluster, and up to which entry others may have before them.
     private var voters: [UInt64: (ids: [UInt64], since: UInt64)] = [:]
-
-    struct Term: Hashable {
-        var cluster: UInt64
-        var number: UInt64
-    }
 
     /// A network with nobody on it yet.
     /// - Parameter isCalm: Whether it loses, repeats and delays nothing.
@@ -76,6 +68,11 @@ struct SimulatedCluster {
                 [0, 10, 40].randomElement(using: &random) ?? 0, [0, 50, 500].randomElement(using: &random) ?? 0
             )
         }
+        if options.hasSlowDisks {
+            // From a fifth of the election timeout to a little more than all of it.
+            let (syncTime, isOnAll) = (Duration.milliseconds(Int.random(in: 100...550, using: &random)), random.chance(0.7))
+            for member in self.members where isOnAll || random.chance(0.5) { member.syncTime = syncTime }
+        }
         if options.holdsLeases {
             for member in self.members {
                 member.clockRate = 1 + Double.random(in: -MemberLeases.drift...MemberLeases.drift, using: &random)
@@ -96,7 +93,6 @@ struct SimulatedCluster {
 
     mutating func tryStart(_ member: SimulatedMember) throws(MemberError) {
         try member.start(at: self.now)
-        self.progress[member.number] = nil
         self.trace.note(1, UInt64(member.number))
     }
 
@@ -119,6 +115,7 @@ struct SimulatedCluster {
         let kind = CrashKind.all.randomElement(using: &self.random) ?? .everything
         self.crashes += 1
         self.trace.note(2, UInt64(member.number))
+        if self.random.chance(0.5) { member.diskThreads?.interrupt(after: Int.random(in: 1...4, using: &self.random)) }
         member.crash(kind, until: restart)
         self.network.forget(member.number)
         // Others see their connections end, or the machine is gone without a word.
@@ -249,8 +246,11 @@ struct SimulatedCluster {
                 "member \(member.number) said what is not durable on its disk: \(broken.kind), term \(broken.term), "
                     + "index \(broken.index)")
         }
-        for message in sent { self.send(message, from: member.number) }
-        self.watchOver(member)
+        for message in sent {
+            if let violation = self.invariants.check(sent: message, by: member) { self.violate(violation) }
+            self.send(message, from: member.number)
+        }
+        if let violation = self.invariants.check(member) { self.violate(violation) }
     }
 
     private mutating func take(_ effects: MemberCore.Effects, of member: SimulatedMember) {
@@ -319,26 +319,9 @@ struct SimulatedCluster {
         _ = self.network.send(message, from: from, to: to, at: self.now)
     }
 
-    /// One leader a term; neither term nor commit goes back.
-    private mutating func watchOver(_ member: SimulatedMember) {
-        guard let status = member.withCore({ $0.raft.status }) else { return }
-        if status.role == .leader {
-            let term = Term(cluster: member.clusterID, number: status.hardState.term)
-            if let other = self.leaders[term], other != member.id {
-                self.violate("term \(term.number) has two leaders, \(other) and \(member.id)")
-            }
-            self.leaders[term] = member.id
-        }
-        let last = self.progress[member.number] ?? (0, 0)
-        if status.hardState.term < last.term || status.hardState.commit < last.commit {
-            self.violate("member \(member.number) went back from \(last) to \(status.hardState)")
-        }
-        self.progress[member.number] = (status.hardState.term, status.hardState.commit)
-    }
-
     // MARK: After the chaos
 
-    /// Everything works again.
+    /// Ends all faults. Disks that are steadily slow stay so.
     mutating func mend() {
         self.network.mend()
         for member in self.members {
@@ -355,6 +338,9 @@ struct SimulatedCluster {
     /// Stops the members, and checks every page of their databases.
     func checkDatabases(_ report: inout MemberSimulation.Report) {
         for member in self.members {
+            if let spare = member.spareDatabases.first {
+                report.violations.append("member \(member.number) keeps a copy of the database that it does not use: \(spare)")
+            }
             do { try member.checkDatabase() } catch {
                 report.violations.append("the database of member \(member.number) is damaged: \(error)")
             }

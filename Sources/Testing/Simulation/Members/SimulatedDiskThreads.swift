@@ -1,3 +1,4 @@
+internal import EtcdWire
 internal import MemberCore
 internal import Platform
 
@@ -18,9 +19,12 @@ struct SimulatedDiskThreads {
         var isIdle: Bool { self.waiting.isEmpty && self.running == nil && self.results.isEmpty }
 
         mutating func advance(
-            to now: Duration, delay: () -> Duration, _ run: ([Job]) -> MemberCore.Event?
+            to now: Duration, delay: () -> Duration, syncTime: ([Job]) -> Duration, _ run: ([Job]) -> MemberCore.Event?
         ) -> [MemberCore.Event] {
-            if self.running == nil, !self.waiting.isEmpty { (self.running, self.waiting) = ((self.waiting, now + delay()), []) }
+            if self.running == nil, !self.waiting.isEmpty {
+                self.running = (self.waiting, now + delay() + syncTime(self.waiting))
+                self.waiting = []
+            }
             if let running, max(running.until, self.stalledUntil) <= now {
                 self.running = nil
                 if let event = run(running.jobs) { self.results.append((event, now + delay())) }
@@ -45,6 +49,8 @@ struct SimulatedDiskThreads {
     private var random: SeededRandom
     /// The longest ordinary delay of each stage, in milliseconds.
     private let maximumDelay: (log: Int, database: Int)
+    /// The last hard state that the WAL's thread has taken.
+    private var hardState = HardState()
 
     init(_ core: borrowing MemberCore, _ disk: SimulatedDisk, seed: UInt64, maximumDelay: (log: Int, database: Int)) {
         self.writer = core.logWriter
@@ -68,14 +74,35 @@ struct SimulatedDiskThreads {
     mutating func stallDatabase(until end: Duration) { self.database.stalledUntil = end }
 
     /// Carries out the jobs that are due.
+    /// - Parameter syncTime: How much longer each job takes that syncs.
     /// - Returns: The results that reach the member now.
-    mutating func advance(to now: Duration) -> [MemberCore.Event] {
-        var random = self.random
-        defer { self.random = random }
+    mutating func advance(to now: Duration, syncTime: Duration) -> [MemberCore.Event] {
+        var (random, hardState) = (self.random, self.hardState)
+        defer { (self.random, self.hardState) = (random, hardState) }
+        func logSyncTime(_ writes: [LogWrite]) -> Duration {
+            let before = hardState
+            hardState = writes.last { $0.hardState != nil }?.hardState ?? before
+            return writes.contains(where: \.hasData) || hardState.term != before.term || hardState.vote != before.vote
+                ? syncTime : .zero
+        }
         let (writer, limits, disk, path) = (self.writer, self.maximumDelay, self.disk, self.databasePath)
         func delay(_ limit: Int) -> Duration { .milliseconds(random.chance(0.5) ? 0 : .random(in: 0...limit, using: &random)) }
-        return self.log.advance(to: now, delay: { delay(limits.log) }, writer.write)
-            + self.database.advance(to: now, delay: { delay(limits.database) }, { Self.run($0[0], on: path, disk) })
+        return self.log.advance(to: now, delay: { delay(limits.log) }, syncTime: logSyncTime, writer.write)
+            + self.database.advance(
+                to: now, delay: { delay(limits.database) }, syncTime: { _ in syncTime }, { Self.run($0[0], on: path, disk) })
+    }
+
+    /// Lets each thread do the first few disk operations of its jobs, as it has if a crash comes in the middle of them. The crash
+    /// then loses or tears what they wrote.
+    mutating func interrupt(after operations: Int) {
+        guard !self.disk.isStopped else { return }
+        let disk = self.disk
+        // Most WAL jobs are one write and one sync, so this often stops between the two.
+        disk.stop(after: disk.operationCount + max(1, operations - 1))
+        _ = self.log.finish(self.writer.write)
+        guard !disk.isStopped else { return }
+        disk.stop(after: disk.operationCount + operations)
+        _ = self.database.finish { $0[0].run() }
     }
 
     /// Runs a sync, and checks that a meta page with the previous durable state remains. The simulated disk writes a sector

@@ -25,6 +25,8 @@ final class SimulatedMember {
     var diskThreads: SimulatedDiskThreads?
     /// How slow its disk is from the next start on; see ``SimulatedDiskThreads/maximumDelay``.
     var diskDelay = (log: 0, database: 0)
+    /// How much longer every sync takes, on a disk that is steadily slow.
+    var syncTime = Duration.zero
     /// Until when it does nothing, as if the machine were stuck.
     var pausedUntil: Duration = .zero
     /// How fast its clock goes.
@@ -167,7 +169,7 @@ final class SimulatedMember {
             self.defragmentation = nil
             events.append(.defragmented(Result { () throws(StoreError) in try running.step.run() }))
         }
-        events += self.diskThreads?.advance(to: now) ?? []
+        events += self.diskThreads?.advance(to: now, syncTime: self.syncTime) ?? []
         let effects = try self.core!.turn(
             events, uptime: self.uptime(at: now), now: Timestamp(seconds: 1_800_000_000) + now, send: send,
             write: { self.diskThreads?.add($0) })
@@ -182,7 +184,7 @@ final class SimulatedMember {
         return self.durable
     }
 
-    /// Whether what a message says of this member is durable: entries it acknowledges, a vote it gives.
+    /// Whether what a message says of this member is durable: entries it acknowledges, a vote it gives or asks for.
     func hasDurable(_ message: RaftMessage) -> Bool {
         guard !message.reject else { return true }
         switch message.kind {
@@ -193,6 +195,10 @@ final class SimulatedMember {
         case .voteResponse:
             let state = self.durableLog().state
             return state.term > message.term || state.term == message.term && state.vote == message.to
+        // With that bug planted, the faults must lead to a violation of Raft's invariants without this check.
+        case .vote where !planted(.leadsBeforeVoteIsDurable):
+            let state = self.durableLog().state
+            return state.term > message.term || state.term == message.term && state.vote == self.id
         default: return true
         }
     }
@@ -202,12 +208,23 @@ final class SimulatedMember {
         let directory = self.configuration.dataDirectory + "/member/snap"
         let number = String(index, radix: 16)
         let path = "\(directory)/\(String(repeating: "0", count: 16 - number.count))\(number).snap.db"
-        let file = try self.disk.open(path, .create)
-        try file.truncate(to: 0)
-        try file.write(database, at: 0)
-        try file.sync()
-        try file.close()
-        try self.disk.syncDirectory(directory)
+        let part = path + MemberDirectory.partSuffix
+        do throws(DiskError) {
+            let file = try self.disk.open(part, .createNew)
+            try file.write(database, at: 0)
+            try file.sync()
+            try file.close()
+            try self.disk.rename(part, to: path)
+            try self.disk.syncDirectory(directory)
+        } catch {
+            try? self.disk.remove(part)
+            throw error
+        }
+    }
+
+    /// The names of the databases that leaders have sent, and that it has neither installed nor removed.
+    var spareDatabases: [String] {
+        ((try? self.disk.list(self.configuration.dataDirectory + "/member/snap")) ?? []).filter { $0.hasSuffix(".snap.db") }
     }
 
     /// Its whole database; nil where it is down, or its disk fails.
