@@ -5,10 +5,6 @@ internal import Platform
 internal import Rendering
 internal import Simulation
 
-#if QUORATE_PLANTED_BUGS
-    internal import EtcdWire
-#endif
-
 /// Runs simulated clusters, each from a seed.
 struct Simulate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -67,14 +63,8 @@ struct Simulate: AsyncParsableCommand {
     @Flag(help: "Simulate the controller instead, injecting each fault at each effect of each scenario.")
     var controller = false
 
-    #if QUORATE_PLANTED_BUGS
-        @Option(help: "A bug to plant in all members. The default is none.")
-        var bug: String?
-    #endif
-
     func run() async throws {
         if self.controller { return try await self.sweep() }
-        try self.plantBug()
         let clock = SystemClock()
         let begin = clock.uptime()
         var sum = Sum(seed: self.seed)
@@ -124,18 +114,6 @@ struct Simulate: AsyncParsableCommand {
             throw CommandError(.failed, "\(outcome.failures.count) invariants were violated in \(outcome.runs) runs")
         }
         Terminal.write("\(outcome.runs) runs of the controller, each with a fault: all passed\n", to: STDOUT_FILENO)
-    }
-
-    private func plantBug() throws {
-        #if QUORATE_PLANTED_BUGS
-            if let bug {
-                guard let known = PlantedBug(rawValue: bug) else {
-                    let names = PlantedBug.allCases.map(\.rawValue).joined(separator: "\n  ")
-                    throw CommandError(.usage, "--bug: one of\n  \(names)")
-                }
-                known.plant()
-            }
-        #endif
     }
 
     private func append(_ line: String, to path: String) throws {
