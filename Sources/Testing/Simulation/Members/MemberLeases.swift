@@ -128,10 +128,12 @@ struct MemberLeases {
     }
 
     /// Once all is well nobody renews any more: every lease must end.
-    mutating func settle(_ cluster: inout SimulatedCluster) {
+    /// - Parameter clients: Their requests and watches may still be open.
+    mutating func settle(_ cluster: inout SimulatedCluster, _ clients: inout MemberClients) {
         let end = cluster.now + .seconds(25)
         while cluster.now < end, cluster.violations.isEmpty {
             cluster.step()
+            clients.take(from: &cluster)
             self.take(from: &cluster)
             let isOver = cluster.members.allSatisfy { member in
                 member.withCore { $0.leader != 0 && $0.store.leaseLeases().leases.isEmpty } == true

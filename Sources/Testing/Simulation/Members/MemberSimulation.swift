@@ -108,7 +108,7 @@ public struct MemberSimulation {
         guard self.cluster.violations.isEmpty else { return }
         self.cluster.mend()
         if options.hasSlowDisks { self.runOnSlowDisks() }
-        self.leases?.settle(&self.cluster)
+        self.leases?.settle(&self.cluster, &self.clients)
         self.clients.heal(&self.cluster)
     }
 
