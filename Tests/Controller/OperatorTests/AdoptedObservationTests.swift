@@ -215,7 +215,8 @@ private final class OldCluster: EtcdConnector {
             }
             var status = StatusResponse()
             (status.header.memberID, status.header.clusterID) = (id, state.strangers.contains(endpoint) ? 0xC2 : 0xC1)
-            (status.leader, status.raftTerm, status.raftIndex) = (state.leader, 2, state.index)
+            (status.leader, status.raftTerm, status.raftIndex) = (state.leader, 2, state.index + 1)
+            status.raftAppliedIndex = state.index
             return status
         }
     }

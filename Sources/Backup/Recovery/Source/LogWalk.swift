@@ -136,8 +136,9 @@ struct LogWalk {
         case .state(let state): self.facts.state = state
         case .snapshot(let snapshot):
             self.facts.snapshots.append(snapshot)
-            // A leader's snapshot replaces the entries up to it.
-            if snapshot.index > self.facts.lastIndex, !self.isBroken { self.endStretch(nil) }
+            // A leader's snapshot replaces a log that is shorter, or that has another term at its index.
+            let conflicts = self.facts.term(at: snapshot.index).map { $0 != snapshot.term } ?? false
+            if snapshot.index > self.facts.lastIndex || conflicts, !self.isBroken { self.endStretch(nil) }
         case .crc: break
         case .entry(let entry):
             self.count(entry, of: segment)

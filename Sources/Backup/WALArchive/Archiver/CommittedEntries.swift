@@ -37,6 +37,10 @@ struct CommittedEntries {
                 // A member that was sent a snapshot goes on after it: what lies between is in no log of its own.
                 let end = self.pending.last?.index ?? self.position.index
                 if snapshot.index > end { throw .gap(from: end + 1, to: snapshot.index) }
+                // The snapshot may also replace a longer log that conflicts with it. Its commit index does not cover that log.
+                if self.pending.contains(where: { $0.index == snapshot.index && $0.term != snapshot.term }) {
+                    throw .gap(from: self.position.index + 1, to: snapshot.index)
+                }
             }
         }
         let count = self.pending.prefix { $0.index <= self.commit }.count

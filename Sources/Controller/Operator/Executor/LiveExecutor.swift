@@ -140,10 +140,10 @@ extension LiveObserver {
     /// committed. It is asked after the leader: what it has then is all that was committed when the look began.
     func follower(_ place: MemberLocation, of leader: StatusResponse) async -> StatusResponse? {
         let status = try? await self.connect([place.clientURL], timeout: Self.probeTimeout).status()
-        guard let status, status.header.clusterID == leader.header.clusterID, status.raftIndex >= leader.raftIndex else {
-            return nil
-        }
-        return status
+        guard var status, status.header.clusterID == leader.header.clusterID else { return nil }
+        // A follower's commit index can be ahead of its WAL, which may still hold a former leader's entries at those indexes.
+        status.raftIndex = status.raftAppliedIndex
+        return status.raftIndex >= leader.raftIndex ? status : nil
     }
 
     private func probe(
