@@ -21,6 +21,12 @@ public struct LogContents: Sendable {
     public var validSnapshots: [WALSnapshot] {
         self.snapshots.filter { $0.index <= self.state.commit }
     }
+
+    /// The term of the entry at `index`; nil if it is not among ``entries``.
+    package func term(at index: UInt64) -> UInt64? {
+        guard let first = self.entries.first?.index, index >= first, index - first < self.entries.count else { return nil }
+        return self.entries[Int(index - first)].term
+    }
 }
 
 /// Puts a log's records together.

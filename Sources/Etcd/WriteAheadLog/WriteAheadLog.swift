@@ -30,7 +30,8 @@ public final class WriteAheadLog {
         self.segments = segments
         self.metadata = contents.metadata
         self.state = contents.state
-        self.lastIndex = contents.lastIndex
+        // The next segment is named after this. A reader would skip a snapshot record that lies before a lower name.
+        self.lastIndex = max(contents.lastIndex, contents.snapshots.last?.index ?? 0)
         self.offset = offset
         self.crc = crc
     }

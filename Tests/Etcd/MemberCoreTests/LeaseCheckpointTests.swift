@@ -1,4 +1,5 @@
 import EtcdWire
+import Raft
 import Testing
 
 @testable import MemberCore
@@ -37,6 +38,25 @@ struct LeaseCheckpointTests {
 
         cluster.keepAlive(try #require(cluster.leader), 7)
         #expect(try cluster.run { !cluster.renewals.isEmpty })
+        #expect(cluster.renewals == [3600])
+        try self.changeLeader(cluster)
+        #expect(try self.left(cluster) > 3590)
+    }
+
+    @Test("A renewal that overtakes a checkpoint on slow disks still holds after a change of leader")
+    func renewalDuringCheckpoint() throws {
+        let cluster = try CoreCluster(3) { $0.leaseCheckpoint = true }
+        #expect(try cluster.run { cluster.leader != nil })
+        let leader = try #require(cluster.leader)
+        _ = try cluster.ask(leader, .leaseGrant(LeaseGrantRequest(ttl: 3600, id: 7)))
+        #expect(try cluster.run(upTo: .seconds(400)) { cluster.uptime > .seconds(200) })
+        for machine in cluster.machines { machine.isLogStalled = true }
+        let index = cluster.machines[leader].core.raft.lastIndex
+        #expect(try cluster.run(upTo: .seconds(400)) { cluster.machines[leader].core.raft.lastIndex > index })
+        cluster.keepAlive(leader, 7)
+        for _ in 0..<10 { try cluster.step() }
+        for machine in cluster.machines { machine.isLogStalled = false }
+        for _ in 0..<20 { try cluster.step() }
         #expect(cluster.renewals == [3600])
         try self.changeLeader(cluster)
         #expect(try self.left(cluster) > 3590)

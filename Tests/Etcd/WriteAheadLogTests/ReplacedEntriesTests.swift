@@ -20,6 +20,17 @@ struct ReplacedEntriesTests {
         return try LogReader.read("/wal", after: snapshot, disk: disk, configuration: .small).entries.map(\.index)
     }
 
+    @Test("A leader's snapshot that is the last record is found after the WAL was reopened and cut")
+    func cutAfterSnapshot() throws {
+        let (disk, snapshot) = (SimulatedDisk(seed: 1), WALSnapshot(index: 50, term: 3))
+        let log = try WriteAheadLog.create("/wal", metadata: [1], disk: disk, configuration: .small)
+        try log.append(Self.entries(1...10, term: 2), HardState(term: 2, vote: 1, commit: 3))
+        try log.append(snapshot)
+        try log.close()
+        try WriteAheadLog.open("/wal", after: snapshot, disk: disk, configuration: .small).log.cut()
+        #expect(try LogReader.read("/wal", after: snapshot, disk: disk, configuration: .small).snapshots.last == snapshot)
+    }
+
     @Test("Entries after the snapshot stay if nothing replaced them")
     func kept() throws {
         #expect(try Self.indexes(replacing: [], snapshotTerm: 2) == [7, 8, 9, 10])

@@ -42,7 +42,10 @@ struct LogStart {
         do throws(WALError) {
             let contents = try LogReader.read(
                 place.log, after: snapshot, disk: place.disk, configuration: place.logConfiguration)
+            // Entries that a leader's snapshot replaced do not count.
+            let later = contents.validSnapshots.filter { $0.index > snapshot.index && $0.index <= index }
             return (contents.entries.last?.index ?? snapshot.index) >= index
+                && later.allSatisfy { contents.term(at: $0.index) == $0.term }
         } catch {
             if error.code == .disk { throw error }
             return false

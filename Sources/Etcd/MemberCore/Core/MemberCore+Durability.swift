@@ -17,7 +17,8 @@ internal import Store
 ///   asked for votes. The entries of an append need not be: the leader counts itself towards a quorum only when they are.
 /// - Pre-vote request: nothing. It changes no state, and the election that follows waits.
 /// - Heartbeat response: nothing. It confirms only that the member has not promised anything in a later term, and every such
-///   promise is durable first.
+///   promise is durable first. It is dropped while a leader's snapshot waits to be installed.
+/// - Response to the transfer of a database: the received file and its name.
 /// - Forwarded proposal, read or leadership transfer: nothing. It says nothing about the sender.
 ///
 /// **Responses to clients.**
@@ -33,7 +34,7 @@ internal import Store
 /// - To candidate: nothing, but its requests wait. It has applied every membership change that it knows to be committed. After
 ///   a crash it knows of all but the last in its log; see ``RecoveredHardState``.
 /// - To leader: its term, vote and earlier entries, and the votes of a quorum. So no member wins a term twice.
-/// - Exit of a removed member: the entry that removes it.
+/// - Exit of a removed member: nothing. It has applied its removal, or a peer has.
 ///
 /// **Files.** ``MemberFiles`` and ``LogWriter`` keep this order.
 /// - Recording the member's own snapshot in the WAL: the database that covers it, and the `.snap` file. A snapshot that is
@@ -44,6 +45,8 @@ internal import Store
 /// - Replacing the database with a defragmented copy: the copy. No sync of the old file is running.
 /// - Reusing a freed page of the database: the commit that freed it.
 /// - Removing a received database: nothing, but no snapshot is waiting to be installed.
+/// - At start: an interrupted installation is completed before received databases are removed. A torn tail of the WAL is copied
+///   aside before it is cut. The rest of the WAL, and a recovered term, are synced before the first message.
 extension MemberCore {
     /// Hands a write to the WAL's thread. Raft's responses wait until it is durable.
     mutating func requestWrite(_ request: RaftMessage, _ send: ([RaftMessage]) -> Void, _ write: (LogWrite) -> Void) {

@@ -18,6 +18,9 @@ struct QuotaCheck {
 /// replays writes that the cluster has compacted since, but not the defragmentations, which are not in the log. Therefore:
 /// - only pages in use count, not the size of the file;
 /// - before it raises the alarm, a member catches up with the leader, finishes its compactions, and syncs its database.
+///
+/// A compaction can still leave pages half empty that a defragmentation would pack. That matters only if a full database's whole
+/// history is still in the leader's log, which keeps about 100 MB; otherwise the member is sent the leader's database.
 extension MemberCore {
     /// Whether the operation adds data that does not fit, as of the last commit of the database. Deletions always fit.
     func exceedsQuota(_ operation: InternalRaftRequest.Operation) -> Bool {

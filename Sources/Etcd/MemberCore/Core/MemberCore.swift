@@ -152,6 +152,8 @@ package struct MemberCore: ~Copyable {
     package var tokenLifetime = Duration.seconds(300)
     /// When this member, as the leader, last looked for leases to checkpoint.
     var lastCheckpoint = Duration.zero
+    /// The index of the last checkpoint that this member has proposed in its current term as the leader.
+    var checkpointIndex: UInt64 = 0
     private var compactor: AutoCompactor
     /// Why the member cannot go on, where that was met while a request was answered.
     package var failure: MemberError?
@@ -298,6 +300,7 @@ package struct MemberCore: ~Copyable {
         guard self.isLeader != self.wasLeader else { return }
         self.wasLeader = self.isLeader
         self.revoking = [:]
+        self.checkpointIndex = 0
         self.followerLags = self.isLeader ? FollowerLags(since: self.uptime, self.configuration) : nil
         if self.isLeader { self.store.renewLeases(uptime: self.leaseTime + self.configuration.electionTimeout) }
     }

@@ -116,7 +116,7 @@ extension MemberParts {
         } catch {
             throw MemberError(error)
         }
-        try self.checkCoverage(contents, from: start, summary, applied: store.appliedIndex, place)
+        try self.checkCoverage(contents, from: start, summary, store, place)
         try place.removeSpareDatabases()
         var remarks = try logStart.moveDamagedAside(place)
         if let members = try LoggedMembers(contents, from: start, summary, place) { remarks += try members.restore(&store) }
@@ -171,14 +171,22 @@ extension MemberParts {
 
     /// Checks that the WAL reaches the database, and that the two together reach the newest snapshot.
     private static func checkCoverage(
-        _ contents: LogContents, from start: WALSnapshot, _ summary: LogContents, applied: UInt64, _ place: MemberDirectory
+        _ contents: LogContents, from start: WALSnapshot, _ summary: LogContents, _ store: borrowing Store,
+        _ place: MemberDirectory
     ) throws(MemberError) {
+        let applied = store.appliedIndex
         guard max(contents.lastIndex, start.index) >= applied else {
             throw MemberError(
                 .corrupt, "\(place.log): ends with entry \(contents.lastIndex), but the database holds those up to \(applied)")
         }
-        guard let newest = summary.validSnapshots.last, newest.index > applied,
-            !contents.entries.contains(where: { $0.index == newest.index && $0.term == newest.term })
+        // etcd 3.6 and 3.7 can commit their database before the WAL, which may still hold a former leader's entries there.
+        if applied > contents.state.commit, let term = contents.term(at: applied), term < store.appliedTerm {
+            throw MemberError(
+                .corrupt,
+                "\(place.log): entry \(applied) is of term \(term), but the database has applied one of term "
+                    + "\(store.appliedTerm); replace the member")
+        }
+        guard let newest = summary.validSnapshots.last, newest.index > applied, contents.term(at: newest.index) != newest.term
         else { return }
         throw MemberError(
             .corrupt,
