@@ -32,7 +32,8 @@ struct QuotaTests {
 
     @Test("A member that replays the history of a full cluster raises no alarm, whenever a write reaches it", arguments: 0..<12)
     func replayedHistory(steps: Int) throws {
-        let cluster = try CoreCluster(3) { $0.quotaBytes = 5_000_000 }
+        // The history is longer than the 4 MB after which a replay commits the database.
+        let cluster = try CoreCluster(3) { ($0.quotaBytes, $0.appliedBytesPerTurn) = (3_900_000, 100_000) }
         #expect(try cluster.run { cluster.leader != nil })
         let leader = try #require(cluster.leader)
         let late = (leader + 1) % 3
@@ -48,7 +49,7 @@ struct QuotaTests {
         for _ in 0..<steps { try cluster.step() }
         _ = try #require(try cluster.ask(late, Self.put)).get()
         _ = try #require(try cluster.ask(late, Self.put)).get()
-        #expect(cluster.snapshotsSent == 0 && cluster.machines[late].core.files.sizeBytes > 5_000_000)
+        #expect(cluster.snapshotsSent == 0 && cluster.machines[late].core.files.sizeBytes > 3_900_000)
         #expect(cluster.machines.allSatisfy { $0.core.store.alarms.isEmpty })
     }
 }

@@ -28,12 +28,12 @@ extension MemberCore {
         return cost > 0 && self.files.inUseBytes + Int64(cost) > self.files.quotaBytes
     }
 
+    private var hasNoSpaceAlarm: Bool { self.store.alarms.contains { $0.alarm == .noSpace } }
+
     mutating func beginQuotaCheck(
         _ caller: Caller, _ operation: InternalRaftRequest.Operation, _ kind: Proposals.Kind, _ header: RequestHeader
     ) {
-        guard !self.store.alarms.contains(where: { $0.alarm == .noSpace }) else {
-            return self.effects.answers.append((caller, .failure(.noSpace)))
-        }
+        guard !self.hasNoSpaceAlarm else { return self.effects.answers.append((caller, .failure(.noSpace))) }
         let deadline = self.uptime + self.requestTimeout
         let check = QuotaCheck(caller: caller, operation: operation, kind: kind, header: header, deadline: deadline)
         self.reads.add(.quota(check), until: deadline)
@@ -62,7 +62,8 @@ extension MemberCore {
                 self.quotaChecks.append(check)
             }
         }
-        if isFull { self.propose(.alarm(AlarmRequest(action: .activate, memberID: self.identity.memberID, alarm: .noSpace))) }
+        guard isFull, !self.hasNoSpaceAlarm else { return }
+        self.propose(.alarm(AlarmRequest(action: .activate, memberID: self.identity.memberID, alarm: .noSpace)))
     }
 }
 
