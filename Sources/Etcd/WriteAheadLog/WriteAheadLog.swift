@@ -38,7 +38,9 @@ public final class WriteAheadLog {
 
     // MARK: Opening
 
-    /// Makes a new log: in a directory beside, renamed when whole.
+    /// Creates a log. After a crash it is either complete or absent; see ``isAbsent(_:disk:)``.
+    ///
+    /// An existing directory is kept, with its owner and mode: it may be a mount point, or its parent may be read-only.
     /// - Parameters:
     ///   - metadata: Whose log it is, an encoded ``WALMetadata``; repeated in each segment.
     ///   - start: The snapshot that the log goes on from; by default it begins at the beginning.
@@ -52,7 +54,36 @@ public final class WriteAheadLog {
         Frame.append(.crc, [], crc: &crc, to: &bytes)
         Frame.append(.metadata, metadata, crc: &crc, to: &bytes)
         Frame.append(.snapshot, start.encoded(), crc: &crc, to: &bytes)
-        let file = try WALError.onDisk { () throws(DiskError) in
+        let path = withoutTrailingSlashes(directory)
+        let file =
+            try WALError.onDisk({ () throws(DiskError) in try disk.stat(path) }) == nil
+            ? try self.createDirectory(path, with: name, bytes, disk, configuration)
+            : try self.createSegment(name, bytes, in: path, disk, configuration)
+        var contents = LogContents()
+        contents.metadata = metadata
+        contents.lastIndex = start.index
+        return WriteAheadLog(
+            directory, disk, configuration, contents, [(name, file)], offset: Int64(bytes.count), crc: crc)
+    }
+
+    /// Whether no log was created at this path: nothing is there, or a directory that is empty except for `lost+found`, hidden
+    /// files and the temporary file of an interrupted creation.
+    package static func isAbsent(_ directory: String, disk: any Disk) throws(WALError) -> Bool {
+        try WALError.onDisk { () throws(DiskError) in
+            guard let info = try disk.stat(directory) else { return true }
+            guard info.isDirectory else { return false }
+            return try disk.list(directory).allSatisfy { $0 == "lost+found" || $0 == Self.firstTemporary || $0.hasPrefix(".") }
+        }
+    }
+
+    /// The name of the first segment until it is durable. ``cut()`` and etcd use the same name, and overwrite such a file.
+    private static let firstTemporary = "0.tmp"
+
+    /// Writes the first segment into a temporary directory, and renames that directory.
+    private static func createDirectory(
+        _ directory: String, with name: SegmentName, _ header: [UInt8], _ disk: any Disk, _ configuration: WALConfiguration
+    ) throws(WALError) -> any DiskFile {
+        try WALError.onDisk { () throws(DiskError) in
             let temporary = directory + ".tmp"
             if try disk.stat(temporary) != nil {
                 for leftover in try disk.list(temporary) { try disk.remove("\(temporary)/\(leftover)") }
@@ -61,18 +92,43 @@ public final class WriteAheadLog {
             let file = try disk.open("\(temporary)/\(name)", .createNew)
             _ = try file.tryLock()
             if configuration.preallocates { try file.allocate(to: configuration.segmentBytes) }
-            try file.write(bytes, at: 0)
+            try file.write(header, at: 0)
             try file.sync()
             try disk.syncDirectory(temporary)
             try disk.rename(temporary, to: directory)
             try disk.syncDirectory(parent(of: directory))
             return file
         }
-        var contents = LogContents()
-        contents.metadata = metadata
-        contents.lastIndex = start.index
-        return WriteAheadLog(
-            directory, disk, configuration, contents, [(name, file)], offset: Int64(bytes.count), crc: crc)
+    }
+
+    /// Writes the first segment under a temporary name in an existing directory, and renames that file.
+    private static func createSegment(
+        _ name: SegmentName, _ header: [UInt8], in directory: String, _ disk: any Disk, _ configuration: WALConfiguration
+    ) throws(WALError) -> any DiskFile {
+        guard try self.isAbsent(directory, disk: disk) else {
+            throw WALError(.disk, directory, "cannot create a WAL here: it is not an empty directory")
+        }
+        let temporary = "\(directory)/\(Self.firstTemporary)"
+        let file = try WALError.onDisk { () throws(DiskError) in try disk.open(temporary, .create) }
+        // Checked again under the lock: the rename below would replace the segment of a process that was faster.
+        guard try WALError.onDisk({ () throws(DiskError) in try file.tryLock() }), try self.isAbsent(directory, disk: disk)
+        else {
+            throw WALError(.locked, directory, "the log is in use by another process")
+        }
+        try WALError.onDisk { () throws(DiskError) in
+            // Whoever made the directory may not have synced its name. A parent that this user cannot read is left alone.
+            do throws(DiskError) { try disk.syncDirectory(parent(of: directory)) } catch {
+                let (permissionDenied, readOnlyFileSystem): (Int32, Int32) = (13, 30)
+                guard error.code == permissionDenied || error.code == readOnlyFileSystem else { throw error }
+            }
+            try file.truncate(to: 0)
+            if configuration.preallocates { try file.allocate(to: configuration.segmentBytes) }
+            try file.write(header, at: 0)
+            try file.sync()
+            try disk.rename(temporary, to: "\(directory)/\(name)")
+            try disk.syncDirectory(directory)
+        }
+        return file
     }
 
     /// Opens a log for writing and reads it from a snapshot on. A torn tail is kept beside as `<segment>.broken`, then cut;
@@ -350,6 +406,12 @@ public final class WriteAheadLog {
             throw failure
         }
     }
+}
+
+private func withoutTrailingSlashes(_ path: String) -> String {
+    var path = path
+    while path.count > 1, path.hasSuffix("/") { path.removeLast() }
+    return path
 }
 
 private func parent(of path: String) -> String {

@@ -15,7 +15,7 @@ extension ClusterToJoin {
         _ configuration: MemberConfiguration, _ disk: any Disk, _ client: PeerClient
     ) async throws -> ClusterToJoin? {
         let place = MemberDirectory(configuration, disk)
-        guard try !place.isThere(place.log) else { return nil }
+        guard try !place.hasLog() else { return nil }
         try configuration.checkInitialCluster()
         guard configuration.initialClusterState == .existing else {
             try await self.checkIsNew(configuration, client)

@@ -39,13 +39,7 @@ package struct MemberParts: ~Copyable {
         _ configuration: MemberConfiguration, joining: ClusterToJoin? = nil, disk: any Disk, _ circumstances: Circumstances
     ) throws(MemberError) -> MemberParts {
         let place = MemberDirectory(configuration, disk)
-        if try place.isThere(place.log) {
-            return try self.reopen(place, configuration, circumstances)
-        }
-        guard try !place.isThere(place.database) else {
-            throw MemberError(
-                .corrupt, "\(place.log): the WAL is missing, although there is a database; see quorate inspect")
-        }
+        if try place.hasLog() { return try self.reopen(place, configuration, circumstances) }
         if let joining { return try self.join(joining, place, configuration, circumstances) }
         return try self.begin(place, configuration, circumstances)
     }
@@ -70,6 +64,18 @@ package struct MemberDirectory {
 
     package func isThere(_ path: String) throws(MemberError) -> Bool {
         do throws(DiskError) { return try self.disk.stat(path) != nil } catch { throw MemberError(.disk, error.description) }
+    }
+
+    /// Whether the member has run here before. An empty WAL directory, as provisioning tools leave it, counts as none.
+    /// - Throws: If there is a database without a WAL. The WAL is created first, so it was lost, and with it the member's vote.
+    package func hasLog() throws(MemberError) -> Bool {
+        do throws(WALError) {
+            guard try WriteAheadLog.isAbsent(self.log, disk: self.disk) else { return true }
+        } catch {
+            throw MemberError(error)
+        }
+        guard try self.isThere(self.database) else { return false }
+        throw MemberError(.corrupt, "\(self.log): the WAL is missing, although there is a database; see quorate inspect")
     }
 
     package func makeDirectories() throws(MemberError) {
