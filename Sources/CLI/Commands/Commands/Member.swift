@@ -54,21 +54,28 @@ struct MemberCommand: AsyncParsableCommand {
         let log = MemberLog(settings.configuration.logLevel)
         for remark in settings.remarks { log.write(.warning, remark) }
         let (ended, signal) = AsyncStream.makeStream(of: MemberError.self)
+        let (serving, reportServing) = AsyncStream.makeStream(of: Void.self)
         let member: MemberServer
         do {
             member = try await MemberServer.start(
-                settings.configuration, log: { log.write($0) },
-                onServing: {
-                    // Scripts and test harnesses wait for this line of etcd's.
-                    log.write(.info, "ready to serve client requests")
-                    ServiceManager.own.tell(.ready) { log.write(.warning, $0) }
-                }, onEnd: { signal.yield($0) })
+                settings.configuration, log: { log.write($0) }, onServing: { reportServing.yield() },
+                onEnd: { signal.yield($0) })
         } catch let error as MemberError {
             throw CommandError(error.code == .configuration ? .usage : .failed, error.message)
         }
         for remark in member.remarks { log.write(.warning, remark) }
         log.write(.info, "serving clients on \(member.clientAddresses.joined(separator: ", "))")
-        let failure = await Self.wait(for: ended)
+        // Trapped before readiness is announced: a SIGTERM right after that must still stop the member gracefully.
+        let signals = await UnixSignalsSequence(trapping: UnixSignal.sigterm, .sigint)
+        let announcement = Task {
+            guard await serving.contains(where: { _ in true }) else { return }
+            // Scripts and test harnesses wait for this line of etcd's.
+            log.write(.info, "ready to serve client requests")
+            ServiceManager.own.tell(.ready) { log.write(.warning, $0) }
+        }
+        let failure = await Self.wait(for: ended, or: signals)
+        reportServing.finish()
+        await announcement.value
         if let failure { throw CommandError(.failed, failure.message) }
         log.write(.info, "ending")
         ServiceManager.own.tell(.stopping) { log.write(.warning, $0) }
@@ -91,10 +98,10 @@ struct MemberCommand: AsyncParsableCommand {
     }
 
     /// Until a signal says to end, or the member cannot go on: why.
-    private static func wait(for ended: AsyncStream<MemberError>) async -> MemberError? {
+    private static func wait(for ended: AsyncStream<MemberError>, or signals: UnixSignalsSequence) async -> MemberError? {
         await withTaskGroup(of: MemberError?.self) { group in
             group.addTask {
-                for await _ in await UnixSignalsSequence(trapping: UnixSignal.sigterm, .sigint) { break }
+                for await _ in signals { break }
                 return nil
             }
             group.addTask {

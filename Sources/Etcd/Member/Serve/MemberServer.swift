@@ -43,7 +43,7 @@ public final class MemberServer: Sendable {
     ///
     /// - Parameters:
     ///   - log: Told what someone should know of while the member runs, such as who leads and who is refused. From any thread.
-    ///   - onServing: Told once, when the cluster knows this member and clients are let in.
+    ///   - onServing: Called once, when the cluster knows this member and all its URLs accept connections. From any thread.
     ///   - onEnd: Told once, when the member ends by itself: the reason. The process should end with it.
     /// - Throws: ``MemberError``.
     public static func start(
@@ -70,13 +70,14 @@ public final class MemberServer: Sendable {
         if configuration.level >= .v37 {
             methods = RangeStreams(calls: ownCalls, chunkBytes: configuration.maximumRequestBytes).added(to: methods)
         }
+        let readiness = Readiness(onReady: onServing)
         let server = HTTPServer(
             configuration: try HTTPServerConfiguration(
                 member: configuration, urls: configuration.listenClientURLs, security: security),
             methods: methods, group: group,
             onOpen: {
                 metricsServer?.open()
-                onServing()
+                readiness.reach(.published)
             }, http1: http.handle)
         ownCalls.connect(to: server)
         do {
@@ -95,6 +96,7 @@ public final class MemberServer: Sendable {
             let ticks = group.next().scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
                 mailbox.send(.tick)
             }
+            readiness.reach(.listening)
             return MemberServer(mailbox, server, metricsServer, group, opened, ticks, addresses)
         } catch {
             mailbox.close()
