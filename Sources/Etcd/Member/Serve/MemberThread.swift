@@ -173,9 +173,7 @@ struct MemberThread: ~Copyable {
             if isThere { self.hasNewContact = true }
             events.append(.contact(id, isThere: isThere))
         case .resign(let reply): events.append(.resign(self.caller { _ in reply() }))
-        case .snapshotSent(let id, let succeeded):
-            self.eventLogger.write(.snapshotEnded(id, succeeded: succeeded), self.clock.uptime())
-            events.append(.snapshotSent(id, succeeded: succeeded))
+        case .snapshotSent(let id, let succeeded): events.append(.snapshotSent(id, succeeded: succeeded))
         case .noted(let event): self.eventLogger.write(event, self.clock.uptime())
         case .removedByPeers: throw .removed
         case .peerRequest(let request, let body, let respond): self.handle(request, body, respond, &events)

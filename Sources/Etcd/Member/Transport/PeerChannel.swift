@@ -16,6 +16,7 @@ final class PeerChannel: ChannelInboundHandler {
 
     private let transport: PeerTransport
     private var request: Request?
+    /// Kept until the next request, so that it learns of a closed connection while it still waits for the disk.
     private var snapshot: PeerSnapshotUpload?
     private var context: ChannelHandlerContext?
     private var isStream = false
@@ -48,7 +49,7 @@ final class PeerChannel: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        self.snapshot?.breakOff()
+        self.snapshot?.connectionClosed()
         self.snapshot = nil
         context.fireChannelInactive()
     }
@@ -58,6 +59,7 @@ final class PeerChannel: ChannelInboundHandler {
     private func begin(_ context: ChannelHandlerContext, _ head: HTTPRequestHead) {
         self.deadline?.cancel()
         self.deadline = nil
+        self.snapshot = nil
         let path = String(head.uri.prefix { $0 != "?" })
         let request = PeerRequest(
             method: head.method.rawValue, path: path, headers: head.headers.map { ($0.name, $0.value) })
@@ -69,10 +71,19 @@ final class PeerChannel: ChannelInboundHandler {
             context.writeAndFlush(self.wrapOutboundOut(.head(head)), promise: nil)
             self.transport.attach(kind, peer, context.channel)
         case .receiveSnapshot:
-            self.snapshot = PeerSnapshotUpload(self.transport, context.channel)
-            self.request = Request(decision: decision)
+            self.snapshot = self.upload(context, head, decision)
+        case .refuse(let refusal) where path == PeerPath.snapshot && head.method == .POST:
+            // Its body is too large to wait for.
+            self.snapshot = self.upload(context, head, decision)
+            self.snapshot?.refuse(refusal)
         default: self.request = Request(decision: decision)
         }
+    }
+
+    private func upload(
+        _ context: ChannelHandlerContext, _ head: HTTPRequestHead, _ decision: PeerDecision
+    ) -> PeerSnapshotUpload {
+        PeerSnapshotUpload(self.transport, context.channel, head.headers, respond: self.responder(context, decision))
     }
 
     private func receive(_ context: ChannelHandlerContext, _ part: ByteBuffer) {
@@ -84,14 +95,10 @@ final class PeerChannel: ChannelInboundHandler {
     }
 
     private func end(_ context: ChannelHandlerContext) {
+        if let snapshot = self.snapshot { return snapshot.finish() }
         guard let request = self.request else { return }
         self.request = nil
-        let respond = self.responder(context, request.decision)
-        if let snapshot = self.snapshot {
-            self.snapshot = nil
-            return snapshot.finish(respond)
-        }
-        self.transport.respond(to: request.decision.answer, request.body, respond)
+        self.transport.respond(to: request.decision.answer, request.body, self.responder(context, request.decision))
     }
 
     /// May be called from any thread, once.

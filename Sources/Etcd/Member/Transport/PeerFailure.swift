@@ -16,6 +16,7 @@ enum PeerFailure {
         case let error as IOError:
             return unsafe strerror(error.errnoCode).map { unsafe String(cString: $0) } ?? "error \(error.errnoCode)"
         case ChannelError.connectTimeout: return "no connection in time"
+        case ChannelError.eof: return "the peer closed the connection"
         case let error as CertificateError: return error.message
         default: return String("\(error)".prefix(300))
         }

@@ -1,4 +1,3 @@
-internal import Bolt
 internal import EtcdWire
 internal import NIOCore
 internal import NIOHTTP1
@@ -21,6 +20,7 @@ final class PeerLink {
     /// The streams that the peer has opened to this member's call, and keeps alive.
     private var heard: Set<PeerStreamKind> = []
     private var posts = 0
+    private let snapshots: PeerSnapshots
     private var isEnded = false
 
     /// Single requests that may be under way at once; what is beyond is dropped, and raft told.
@@ -30,6 +30,7 @@ final class PeerLink {
         self.id = id
         self.urls = urls
         self.context = context
+        self.snapshots = PeerSnapshots(to: id, context)
         context.meter.add(id)
         for kind in PeerStreamKind.allCases { self.dial(kind) }
     }
@@ -46,6 +47,7 @@ final class PeerLink {
 
     func end() {
         self.isEnded = true
+        self.snapshots.cancel()
         self.context.meter.remove(self.id)
         for channel in [self.append, self.message].compactMap({ $0 }) + self.readers.values { channel.close(promise: nil) }
         self.append = nil
@@ -169,18 +171,7 @@ final class PeerLink {
     }
 
     func send(_ transfer: SnapshotTransfer) {
-        let (id, mailbox, meter) = (self.id, self.context.mailbox, self.context.meter)
-        let (bytes, begin) = (transfer.database.imageBytes, SystemClock().uptime())
-        let post = SnapshotPost(
-            url: self.url, headers: self.context.headers(to: nil), dialer: self.context.dialer, loop: self.context.loop,
-            transfer: transfer)
-        startThread(named: "send-snapshot") {
-            let isSent = post.run()
-            meter.closedSnapshot(after: SystemClock().uptime() - begin)
-            if isSent { meter.sent(Int(bytes), to: id) } else { meter.failed(to: id) }
-            if !isSent { mailbox.send(.unreachable(id)) }
-            mailbox.send(.snapshotSent(id, succeeded: isSent))
-        }
+        self.snapshots.send(transfer, to: self.url) { self.picked += 1 }
     }
 
     // MARK: Reading
@@ -249,6 +240,7 @@ struct PeerContext: Sendable {
     let dialer: PeerDialer
     let loop: any EventLoop
     let meter: PeerMeter
+    let snapshotTimeouts: SnapshotTimeouts
 
     /// A stream that is silent for so long is dead: the other side sends a heartbeat three times in it. etcd's.
     static let readTimeout = TimeAmount.seconds(5)

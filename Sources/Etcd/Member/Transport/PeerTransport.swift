@@ -29,18 +29,24 @@ final class PeerTransport: Sendable {
     /// From others: each member has a few, and more while its streams are not there.
     private static let maximumConnections = min(1000, OpenFiles.limit / 4)
 
+    /// Snapshots that are being written at once. On a stalled disk each failed attempt leaves a blocked thread and its buffers.
+    static let maximumUploads = 4
+
     var loop: any EventLoop { self.context.loop }
+    var snapshotTimeouts: SnapshotTimeouts { self.context.snapshotTimeouts }
 
     private struct State {
         var listeners: [any Channel] = []
         var accepted: [ObjectIdentifier: any Channel] = [:]
         var heartbeats: RepeatedTask?
+        var activeUploads = 0
         var isDown = false
     }
 
     init(
         _ configuration: MemberConfiguration, _ identity: MemberIdentity, remotes: [ClusterMember], disk: any Disk,
-        group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: ServingSecurity, meter: PeerMeter
+        group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: ServingSecurity, meter: PeerMeter,
+        snapshotTimeouts: SnapshotTimeouts = SnapshotTimeouts()
     ) {
         guard let version = ReleaseVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
         let endpoint = PeerEndpoint(clusterID: identity.clusterID, memberID: identity.memberID, version: version)
@@ -49,7 +55,7 @@ final class PeerTransport: Sendable {
         self.meter = meter
         self.context = PeerContext(
             endpoint: endpoint, advertised: configuration.initialAdvertisePeerURLs, mailbox: mailbox, dialer: security.dialer,
-            loop: loop, meter: meter)
+            loop: loop, meter: meter, snapshotTimeouts: snapshotTimeouts)
         self.security = security
         self.book = PeerDirectory(
             memberID: identity.memberID, version: PeerVersion(configuration.level, cluster: nil, storage: nil), remotes: remotes
@@ -194,6 +200,7 @@ final class PeerTransport: Sendable {
         self.context.loop.execute {
             if let link = links.value[transfer.message.to] { return link.send(transfer) }
             transfer.database.close()
+            mailbox.send(.noted(.snapshotSendFailed(transfer.message.to, reason: "no peer URL is known for it")))
             mailbox.send(.snapshotSent(transfer.message.to, succeeded: false))
         }
     }
@@ -247,11 +254,23 @@ final class PeerTransport: Sendable {
         }
     }
 
+    /// Starts to write a database to disk; see ``SnapshotReceiver``.
+    /// - Returns: Nil if ``maximumUploads`` are being written already.
     func receiveDatabase(
-        _ index: UInt64, took: @escaping @Sendable (Int) -> Void, done: @escaping @Sendable (MemberError?) -> Void
-    ) -> SnapshotReceiver {
+        _ index: UInt64, bytes: Int64?, took: @escaping @Sendable (Int) -> Void,
+        done: @escaping @Sendable (MemberError?) -> Void
+    ) -> SnapshotReceiver? {
+        let isAdmitted = self.state.withLock { state in
+            guard state.activeUploads < Self.maximumUploads else { return false }
+            state.activeUploads += 1
+            return true
+        }
+        guard isAdmitted else { return nil }
         let number = self.uploads.add(1, ordering: .relaxed).newValue
-        return SnapshotReceiver(index, self.files, self.disk, number: number, took: took, done: done)
+        return SnapshotReceiver(index, self.files, self.disk, number: number, expectedBytes: bytes, took: took) { error in
+            self.state.withLock { $0.activeUploads -= 1 }
+            done(error)
+        }
     }
 
     /// Everything but streams and snapshots.

@@ -1,6 +1,6 @@
 internal import EtcdWire
 
-/// The disk, the machine, the database's size, and databases on their way.
+/// The disk, the machine, and the database's size.
 extension MemberEventLog {
     // MARK: Slow
 
@@ -110,27 +110,5 @@ extension MemberEventLog {
                     + "now; it took \(took.forPeople)",
                 ["took": took.inField, "bytes-before": "\(defragmentation.bytes)", "bytes": "\(bytes)"])
         ]
-    }
-
-    // MARK: Snapshots
-
-    mutating func beganSnapshot(_ id: UInt64, _ bytes: Int64, at uptime: Duration) -> [MemberLogLine] {
-        self.snapshots[id] = (uptime, bytes)
-        return [
-            MemberLogLine(
-                .info, "sending database snapshot to \(self.name(of: id)), which is far behind: \(bytes.inMegabytes)",
-                self.fields(of: id).merging(["bytes": "\(bytes)"]) { $1 })
-        ]
-    }
-
-    mutating func endedSnapshot(_ id: UInt64, _ succeeded: Bool, at uptime: Duration) -> [MemberLogLine] {
-        guard let snapshot = self.snapshots.removeValue(forKey: id) else { return [] }
-        let took = uptime - snapshot.began
-        let fields = self.fields(of: id).merging(["bytes": "\(snapshot.bytes)", "took": took.inField]) { $1 }
-        let text =
-            succeeded
-            ? "sent database snapshot to \(self.name(of: id)): \(snapshot.bytes.inMegabytes) in \(took.forPeople)"
-            : "failed to send database snapshot to \(self.name(of: id)), after \(took.forPeople); it will be retried"
-        return [MemberLogLine(succeeded ? .info : .warning, text, fields)]
     }
 }

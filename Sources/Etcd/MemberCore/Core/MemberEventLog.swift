@@ -18,8 +18,11 @@ package struct MemberEventLog: Sendable {
         /// A sync that took at least ``slowSync``.
         case synced(File, took: Duration)
         case snapshotBegan(UInt64, bytes: Int64)
-        case snapshotEnded(UInt64, succeeded: Bool)
+        case snapshotSent(UInt64)
+        case snapshotSendFailed(UInt64, reason: String)
         case snapshotReceived(from: UInt64, bytes: Int64, took: Duration)
+        /// The sender is 0 if the request did not name it.
+        case snapshotReceiveFailed(from: UInt64, reason: String)
     }
 
     package enum File: String, Sendable, Hashable {
@@ -63,6 +66,9 @@ package struct MemberEventLog: Sendable {
     var slowDatabaseSyncs = Recurrence()
     var pauses = Recurrence()
     var snapshots: [UInt64: (began: Duration, bytes: Int64)] = [:]
+    /// Consecutive failed snapshot transfers to each peer, and to this member.
+    var sendFailures: [UInt64: SnapshotFailures] = [:]
+    var receiveFailures: SnapshotFailures?
     var defragmentation: (began: Duration, bytes: Int64)?
     private var lastTurn: Duration?
     private var lastLook: Duration
@@ -118,13 +124,10 @@ package struct MemberEventLog: Sendable {
         case .stranger(let id, let clusterID): self.met(id, clusterID, at: uptime)
         case .synced(let file, let took): self.synced(file, took, at: uptime)
         case .snapshotBegan(let id, let bytes): self.beganSnapshot(id, bytes, at: uptime)
-        case .snapshotEnded(let id, let succeeded): self.endedSnapshot(id, succeeded, at: uptime)
-        case .snapshotReceived(let id, let bytes, let took):
-            [
-                MemberLogLine(
-                    .info, "received database snapshot from \(self.name(of: id)): \(bytes.inMegabytes) in \(took.forPeople)",
-                    self.fields(of: id).merging(["bytes": "\(bytes)", "took": took.inField]) { $1 })
-            ]
+        case .snapshotSent(let id): self.sentSnapshot(id, at: uptime)
+        case .snapshotSendFailed(let id, let reason): self.failedToSendSnapshot(id, reason, at: uptime)
+        case .snapshotReceived(let id, let bytes, let took): self.receivedSnapshot(id, bytes, took)
+        case .snapshotReceiveFailed(let id, let reason): self.failedToReceiveSnapshot(id, reason, at: uptime)
         }
     }
 
