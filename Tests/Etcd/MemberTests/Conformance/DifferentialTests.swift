@@ -17,11 +17,51 @@ struct DifferentialTests {
 
     @Test("Calls of every kind", arguments: EtcdVersion.maintained)
     func calls(version: EtcdVersion) async throws {
+        try await self.withMembers(version, self.compare)
+    }
+
+    @Test("A downgrade that is enabled, and then canceled", arguments: EtcdVersion.maintained.filter { $0 != .v35 })
+    func downgrade(version: EtcdVersion) async throws {
+        let (target, older) = version == .v37 ? ("3.6.0", "3.5.0") : ("3.5.0", "3.4.0")
+        let checks: [ClientRequest] =
+            [.status] + [target, older].map { .downgrade(DowngradeRequest(action: .validate, version: $0)) }
+        let steps = [
+            DowngradeRequest(action: .cancel), DowngradeRequest(action: .enable, version: target),
+            DowngradeRequest(action: .enable, version: target), DowngradeRequest(action: .enable, version: older),
+            DowngradeRequest(action: .cancel),
+        ]
+        try await self.withMembers(version) { ours, theirs, _ in
+            let (ourNames, theirNames) = (try await ours.names(), try await theirs.names())
+            for request in steps.flatMap({ [.downgrade($0)] + checks }) {
+                let (mine, wanted) = (await ours.ask(request, ourNames), await theirs.ask(request, theirNames))
+                #expect(mine == wanted, "\(request)")
+                if case .downgrade = request { try await self.waitForStorageVersion(of: [ours, theirs], version) }
+            }
+        }
+    }
+
+    /// From 3.6 on, the cluster version and then the storage version follow an enabled or canceled downgrade in the background;
+    /// etcd checks every 4 s. Until then the status and the next downgrade request depend on timing.
+    private func waitForStorageVersion(of members: [RemoteMember], _ version: EtcdVersion) async throws {
+        guard version != .v35 else { return }
+        for member in members {
+            try await poll("the storage version of \(member.endpoint) follows its downgrade state") {
+                let status = try await member.call(Methods.status, StatusRequest())
+                let target = status.downgradeInfo.flatMap { $0.enabled ? $0.targetVersion : nil }
+                return status.storageVersion == target ?? "\(version).0" ? () : nil
+            }
+        }
+    }
+
+    private func withMembers(
+        _ version: EtcdVersion, _ body: (_ ours: RemoteMember, _ theirs: RemoteMember, EtcdBinary) async throws -> Void
+    ) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--unsafe-no-fsync"])
         let bench = try await MemberBench.start(["--etcd-version=\(version)"])
         let (theirs, ours) = (try RemoteMember(etcd.clientURL), try RemoteMember(bench.clientURL))
         do {
-            try await self.compare(ours, theirs, etcd.binary)
+            try await self.waitForStorageVersion(of: [ours, theirs], version)
+            try await body(ours, theirs, etcd.binary)
         } catch {
             Issue.record(error, "seed \(Self.seed)")
         }
@@ -45,6 +85,7 @@ struct DifferentialTests {
             let (mine, wanted) = (await one, await other)
             #expect(mine == wanted, "seed \(Self.seed), call \(index): \(request)")
             guard mine == wanted else { return }
+            if case .downgrade = request { try await self.waitForStorageVersion(of: [ours, theirs], binary.version) }
             if index % 10 == 0 {
                 let header = try await ours.call(Methods.range, RangeRequest(key: [0], serializable: true)).header
                 requests.revision = header.revision

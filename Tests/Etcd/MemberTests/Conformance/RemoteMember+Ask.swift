@@ -94,7 +94,10 @@ extension RemoteMember {
             (response.dbSize, response.dbSizeInUse) = (response.dbSize.signum(), response.dbSizeInUse.signum())
             (response.raftIndex, response.raftAppliedIndex) = (min(response.raftIndex, 1), min(response.raftAppliedIndex, 1))
             response.version = String(response.version.prefix(4))
-            response.errors = response.errors.map { $0.replacing("\(names.memberID)", with: "MEMBER") }
+            // The protobuf library of etcd 3.7 separates fields by one space or by two, depending on a hash of the binary.
+            response.errors = response.errors.map {
+                $0.replacing("\(names.memberID)", with: "MEMBER").replacing("  ", with: " ")
+            }
             return Answer(response, names, \.header)
         case .defragment: return Answer(try await self.call(Methods.defragment, DefragmentRequest()), names, \.header)
         case .hash:
