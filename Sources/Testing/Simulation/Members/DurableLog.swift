@@ -15,6 +15,8 @@ struct DurableLog {
     /// Up to here the entries are in a database, or follow from the settings.
     private var snapshot: UInt64
     private(set) var state = HardState()
+    /// The highest index of a snapshot record.
+    private(set) var recordedSnapshot: UInt64 = 0
 
     init(_ configuration: MemberConfiguration) {
         self.directory = configuration.dataDirectory + "/member/wal"
@@ -64,7 +66,10 @@ struct DurableLog {
             self.last = entry.index
             self.terms[entry.index] = entry.term
         case .state: if let state = try? HardState(decoding: record.data) { self.state = state }
-        case .snapshot: if let mark = try? WALSnapshot(decoding: record.data) { self.snapshot = max(self.snapshot, mark.index) }
+        case .snapshot:
+            guard let mark = try? WALSnapshot(decoding: record.data) else { return }
+            self.recordedSnapshot = max(self.recordedSnapshot, mark.index)
+            self.snapshot = max(self.snapshot, mark.index)
         default: break
         }
     }

@@ -89,6 +89,11 @@ struct SimulatedCluster {
         do throws(MemberError) { try self.tryStart(member) } catch {
             self.violate("member \(member.number) cannot start: \(error)")
         }
+        // The member could replay its WAL from an older snapshot, but only while those segments remain; etcd would not.
+        let recorded = member.durableLog().recordedSnapshot
+        if let applied = member.withCore({ $0.store.appliedIndex }), applied < recorded {
+            self.violate("member \(member.number) recorded a snapshot at \(recorded), but its database ends at \(applied)")
+        }
     }
 
     mutating func tryStart(_ member: SimulatedMember) throws(MemberError) {
