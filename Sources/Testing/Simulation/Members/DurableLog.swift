@@ -17,6 +17,8 @@ struct DurableLog {
     private(set) var state = HardState()
     /// The highest index of a snapshot record.
     private(set) var recordedSnapshot: UInt64 = 0
+    /// The index of a snapshot record that follows a newer one. Readers start from the last record.
+    private(set) var misplacedSnapshot: UInt64?
 
     init(_ configuration: MemberConfiguration) {
         self.directory = configuration.dataDirectory + "/member/wal"
@@ -68,6 +70,7 @@ struct DurableLog {
         case .state: if let state = try? HardState(decoding: record.data) { self.state = state }
         case .snapshot:
             guard let mark = try? WALSnapshot(decoding: record.data) else { return }
+            if mark.index < self.recordedSnapshot { self.misplacedSnapshot = mark.index }
             self.recordedSnapshot = max(self.recordedSnapshot, mark.index)
             self.snapshot = max(self.snapshot, mark.index)
         default: break

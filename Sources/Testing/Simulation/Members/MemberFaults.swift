@@ -63,9 +63,9 @@ struct MemberFaults {
                     member.fillDisk(but: Int64.random(in: 0...20_000, using: &self.random))
                 }
             }
-            if self.random.chance(self.stallRate) { self.stallDisk(of: member, cluster) }
+            if self.random.chance(self.stallRate) { self.stallDisk(of: member, &cluster) }
             if self.random.chance(self.adminRate) { self.administer(member, cluster) }
-            self.disturbElection(at: member, cluster)
+            self.disturbElection(at: member, &cluster)
         }
         if self.random.chance(self.outageRate) || self.outageAt.map({ $0 <= cluster.now }) == true {
             self.crashSeveral(&cluster)
@@ -74,13 +74,19 @@ struct MemberFaults {
     }
 
     /// Stalls a member's WAL or database, for up to sixteen election timeouts. Leadership may be transferred meanwhile.
-    private mutating func stallDisk(of member: SimulatedMember, _ cluster: SimulatedCluster) {
+    private mutating func stallDisk(of member: SimulatedMember, _ cluster: inout SimulatedCluster) {
         let longest = self.random.chance(0.15) ? 8000 : 2000
         let end = cluster.now + .milliseconds(Int.random(in: 50...longest, using: &self.random))
         if self.random.chance(0.5) {
             member.diskThreads?.stallLog(until: end)
         } else {
             member.diskThreads?.stallDatabase(until: end)
+            // A member that falls behind meanwhile is sent the leader's database while its own is being synced.
+            if self.random.chance(0.3) {
+                for other in cluster.members where other !== member {
+                    cluster.network.cut(other.number, member.number, until: cluster.now + (end - cluster.now) / 2)
+                }
+            }
         }
         guard self.random.chance(0.3), let target = cluster.members.randomElement(using: &self.random) else { return }
         for leader in cluster.members where leader.withCore({ $0.isLeader }) == true {
@@ -90,11 +96,11 @@ struct MemberFaults {
     }
 
     /// May stall the disk of a member that has entered a term, or crash several members soon after one has become the leader.
-    private mutating func disturbElection(at member: SimulatedMember, _ cluster: SimulatedCluster) {
+    private mutating func disturbElection(at member: SimulatedMember, _ cluster: inout SimulatedCluster) {
         guard let role = member.withCore({ (term: $0.raft.term, isLeader: $0.isLeader) }),
             let before = self.roles.updateValue(role, forKey: member.number)
         else { return }
-        if role.term > before.term, self.random.chance(self.electionFaultRate) { self.stallDisk(of: member, cluster) }
+        if role.term > before.term, self.random.chance(self.electionFaultRate) { self.stallDisk(of: member, &cluster) }
         if role.isLeader, !before.isLeader, self.random.chance(self.electionFaultRate) {
             self.outageAt = cluster.now + .milliseconds(Int.random(in: 0...30, using: &self.random))
         }

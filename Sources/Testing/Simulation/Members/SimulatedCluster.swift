@@ -296,6 +296,9 @@ struct SimulatedCluster {
     private mutating func checkDurability(of member: SimulatedMember) {
         let told = member.withCore { core in (core.store.appliedIndex, core.store.appliedTerm, core.store.confState) }
         guard let (index, term, members) = told else { return }
+        if let misplaced = member.durableLog().misplacedSnapshot {
+            self.violate("member \(member.number) recorded the snapshot at \(misplaced) after a newer one")
+        }
         guard index > self.lastOfOtherVoters(members.voters, in: member.clusterID) else { return }
         let holders = members.voters.filter { id in
             guard let place = self.place(of: id) else { return false }
