@@ -114,6 +114,40 @@ final class BackupHistory {
         return contents
     }
 
+    // MARK: Concurrent readers
+
+    /// The store and its spool, as the controller gives them to a restore.
+    func liveSource() throws -> BackupSource {
+        guard var source = try BackupSource(store: self.path, disk: self.reader) else {
+            throw BackupError(.notFound, self.path)
+        }
+        if self.mirror != nil { source.archiveRoots.append(self.spool) }
+        return source
+    }
+
+    /// A disk that reads the store while the cluster runs. `willRead` gets each path before it is listed or opened.
+    func liveDisk(willRead: @escaping (String) -> Void = { _ in }) -> any Disk {
+        let keyring = Keyring(remedy: "") { [identities = self.identities] in identities }
+        return DecodingDisk(ObservedDisk(self.reader, willRead: willRead), keyring: keyring, scratch: "/scratch")
+    }
+
+    /// Writes enough to close several segments, and prunes from the spool what was uploaded.
+    func writeAndPruneSpool() throws {
+        for _ in 0..<24 { try self.write() }
+        while let (location, index) = self.mirror?.safe {
+            try self.archiver.pruneSpool(location, through: index)
+            guard index == .max else { return }
+            try self.write()
+        }
+    }
+
+    /// Removes the segments of the newest timeline that a snapshot of its last entry would not need.
+    func removeOldSegments() throws {
+        guard let member = self.member else { return }
+        let kept = KeptSnapshots(oldest: [member.clusterID: member.index], since: Timestamp(seconds: 0))
+        _ = try self.mirror.map { try $0.retain(kept) } ?? self.archiver.retain(kept)
+    }
+
     // MARK: The cluster
 
     private func bootstrap() async throws {
@@ -250,6 +284,34 @@ final class BackupHistory {
         try await self.takeSnapshot()
         try self.write()
     }
+}
+
+/// Reports the paths that a reader lists or opens, so that a test can act at any point of its work.
+// Unchecked: one thread runs the reader and the history.
+private final class ObservedDisk: Disk, @unchecked Sendable {
+    private let disk: any Disk
+    private let willRead: (String) -> Void
+
+    init(_ disk: any Disk, willRead: @escaping (String) -> Void) {
+        self.disk = disk
+        self.willRead = willRead
+    }
+
+    func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        if mode == .read { self.willRead(path) }
+        return try self.disk.open(path, mode)
+    }
+
+    func list(_ path: String) throws(DiskError) -> [String] {
+        self.willRead(path)
+        return try self.disk.list(path)
+    }
+
+    func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.disk.stat(path) }
+    func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
+    func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
+    func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
+    func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
 }
 
 extension BackupCatalog {

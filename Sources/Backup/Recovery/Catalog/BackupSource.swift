@@ -8,7 +8,8 @@ internal import WriteAheadLog
 public struct BackupSource: Sendable, Hashable {
     /// Oldest first, then those without a manifest, which have no place in the chain.
     public var snapshots: [SnapshotManifest]
-    /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive.
+    /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive. A
+    /// spool must come after its backup store.
     public var archiveRoots: [String]
     /// The clusters whose archives are read, hexadecimal; nil for all.
     public var clusterIDs: Set<String>?
@@ -84,7 +85,7 @@ public struct BackupSource: Sendable, Hashable {
 
     /// The inventory that reads this source's archives.
     public func inventory(on disk: any Disk) -> ArchiveInventory {
-        ArchiveInventory(disk: disk, snapshots: self.snapshots) { segment, disk throws(BackupError) in
+        ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) { segment, disk throws(BackupError) in
             do throws(RecoveryError) {
                 let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
                 let damage = facts.findings.first(where: \.isDamage)

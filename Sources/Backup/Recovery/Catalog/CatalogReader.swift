@@ -26,12 +26,15 @@ public struct CatalogReader {
         self.results = source.results
         self.firstError = source.firstError
         self.contents = StoreContents(snapshots: source.snapshots)
-        for root in source.archiveRoots {
+        // A spool is listed before its store. In the other order, a segment that is uploaded and pruned in between is in
+        // neither listing.
+        for root in source.archiveRoots.reversed() {
             do throws(BackupError) {
-                let segments = try self.inventory.list(root, of: source.clusterIDs)
-                self.contents.segments += comparesManifests ? try self.inventory.compareWithManifests(segments) : segments
+                var segments = try self.inventory.list(root, of: source.clusterIDs)
+                if comparesManifests { segments = try self.inventory.compareWithManifests(segments) }
+                self.contents.segments.insert(contentsOf: segments, at: 0)
             } catch {
-                self.unreadableRoots.append(error)
+                self.unreadableRoots.insert(error, at: 0)
             }
         }
         self.catalog = BackupCatalog(self.contents, self.results)

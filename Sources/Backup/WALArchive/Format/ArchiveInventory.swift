@@ -21,9 +21,16 @@ public struct ArchiveInventory {
 
     /// - Parameter snapshots: Those whose times are looked up.
     public init(disk: any Disk, snapshots: [SnapshotManifest], readSegment: @escaping SegmentReader) {
+        self.init(disk: disk, snapshots: snapshots, roots: [], readSegment: readSegment)
+    }
+
+    /// - Parameter roots: The roots that will be listed, the backup store before its spool. A segment that is removed from one
+    ///   after it was listed is read from an earlier one.
+    package init(disk: any Disk, snapshots: [SnapshotManifest], roots: [String], readSegment: @escaping SegmentReader) {
         self.source = disk.stored
-        let pieced = PiecedDisk(disk.stored)
-        self.disk = (disk as? DecodingDisk)?.over(pieced) ?? pieced
+        var archives: any Disk = PiecedDisk(disk.stored)
+        if roots.count > 1 { archives = ArchiveFallbackDisk(archives, roots: roots) }
+        self.disk = (disk as? DecodingDisk)?.over(archives) ?? archives
         self.readSegment = readSegment
         self.snapshotEntries = Dictionary(grouping: snapshots, by: \.labels.clusterID).mapValues {
             $0.map(\.contents.raftIndex)
@@ -42,7 +49,8 @@ public struct ArchiveInventory {
     }
 
     /// Reads every record of a segment, and compares where it ends with where it should.
-    /// - Throws: ``BackupError/Code/needsIdentity`` if it cannot be decrypted, and its stored bytes are intact.
+    /// - Throws: ``BackupError/Code/needsIdentity`` if it cannot be decrypted, and its stored bytes are intact;
+    ///   ``BackupError/Code/conflict`` if retention has removed it since it was listed.
     public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         // The marks are read first: while an archive grows, the entries that they name are durable before them.
         let (marks, timesFailure) = try self.marks(of: segment)
@@ -72,6 +80,10 @@ public struct ArchiveInventory {
         // Without a later segment, the last entries may only not be marked yet.
         let isShort = marks.last?.index ?? segment.after < min(segment.last, verified.last)
         verified.lacksTimes = verified.last > verified.after && (timesFailure != nil || isShort)
+        // Retention records the new start of an archive before it deletes anything.
+        if verified.damage != nil || verified.lacksTimes, try segment.name < self.firstKept(in: segment.directory) {
+            throw BackupError(.conflict, "\(segment.path): was removed by retention while it was being read; try again")
+        }
         verified.isVerified = true
         self.add(marks, to: &verified)
         return verified
@@ -135,7 +147,20 @@ public struct ArchiveInventory {
             return []
         }
         // Segments before the first are being removed by retention.
-        let first = try self.firstKept(in: directory, names)
+        var first = try names.contains(ArchiveDirectory.startName) ? self.firstKept(in: directory) : ""
+        while true {
+            let segments = try self.summarize(names, from: first, in: directory, location)
+            guard segments.contains(where: { $0.damage != nil || $0.lacksTimes }) else { return segments }
+            // Files that retention deleted after the names were listed look like damage.
+            let current = try self.firstKept(in: directory)
+            guard current > first else { return segments }
+            first = current
+        }
+    }
+
+    private func summarize(
+        _ names: Set<String>, from first: String, in directory: String, _ location: ArchiveLocation
+    ) throws(BackupError) -> [SegmentSummary] {
         let files = Set(names.compactMap { SegmentFile($0) }).filter { $0.name >= first }.sorted { $0.name < $1.name }
         var segments: [SegmentSummary] = []
         var unread: [Int] = []
@@ -215,10 +240,9 @@ public struct ArchiveInventory {
         return try? ArchivedSegment(decoding: bytes, of: name)
     }
 
-    private func firstKept(in directory: String, _ names: Set<String>) throws(BackupError) -> String {
-        guard names.contains(ArchiveDirectory.startName),
-            let bytes = try self.read("\(directory)/\(ArchiveDirectory.startName)")
-        else { return "" }
+    /// The name of the first segment that retention keeps; empty if it has removed none.
+    private func firstKept(in directory: String) throws(BackupError) -> String {
+        guard let bytes = try self.read("\(directory)/\(ArchiveDirectory.startName)") else { return "" }
         return (try? ArchiveStart(decoding: bytes, of: directory))?.first ?? ""
     }
 
