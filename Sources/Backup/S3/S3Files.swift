@@ -56,9 +56,7 @@ public final class S3Files: BackupFiles {
     }
 
     public func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
-        var files: [BackupFile] = []
-        try self.pages(prefix) { page in files += page.files }
-        return self.ours(files)
+        try self.bulkList(prefix, after: "", firstPageOnly: false).files
     }
 
     /// The store is asked for folders as such: then one costs no more than a file, however much is in it.
@@ -67,6 +65,7 @@ public final class S3Files: BackupFiles {
         try self.pages(folder, delimiter: "/") { page in
             files += page.files
             folders.formUnion(page.folders)
+            return true
         }
         let places = folders.map { name in
             BackupFile(name: String(name.dropLast()), size: 0, modified: Timestamp(seconds: 0), tag: "")
@@ -77,19 +76,23 @@ public final class S3Files: BackupFiles {
         return (self.ours(files) + named).sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
 
-    private func pages(
-        _ prefix: String, delimiter: String? = nil, _ take: (ObjectPage) -> Void
+    /// - Parameter take: Returns whether to fetch the next page.
+    func pages(
+        _ prefix: String, delimiter: String? = nil, after name: String = "", _ take: (ObjectPage) -> Bool
     ) throws(BackupError) {
         var token: String?
         while true {
             var request = S3Request(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
             request.query = [("list-type", "2"), ("prefix", self.client.place.key(prefix))]
             if let delimiter { request.query.append(("delimiter", delimiter)) }
-            if let token { request.query.append(("continuation-token", token)) }
+            if let token {
+                request.query.append(("continuation-token", token))
+            } else if !name.isEmpty {
+                request.query.append(("start-after", self.client.place.key(name)))
+            }
             let response = try self.client.call(request)
             guard let page = ObjectPage(response.document) else { throw self.client.error(request, response, .unavailable) }
-            take(page)
-            guard let next = page.next else { return }
+            guard take(page), let next = page.next else { return }
             guard next != token else {
                 throw BackupError(.unavailable, "\(self.uri): LIST: the store keeps returning the same page")
             }
@@ -98,7 +101,7 @@ public final class S3Files: BackupFiles {
     }
 
     /// Without what is not ours: marks of folders, and what looks whether the store obeys conditions. Sorted by bytes.
-    private func ours(_ found: [BackupFile]) -> [BackupFile] {
+    func ours(_ found: [BackupFile]) -> [BackupFile] {
         let start = self.client.place.key("")
         let files = found.compactMap { found -> BackupFile? in
             guard found.name.hasPrefix(start) else { return nil }

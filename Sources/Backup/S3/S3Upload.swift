@@ -134,7 +134,7 @@ final class S3Upload: BackupUpload {
         let parts = state.parts.sorted { $0.number < $1.number }
         // Some stores know the condition of a PUT, and ignore it here.
         guard try self.files.stat(self.name) == nil else { throw self.conflict }
-        let list = parts.map { "<Part><PartNumber>\($0.number)</PartNumber><ETag>\(escaped($0.tag))</ETag></Part>" }.joined()
+        let list = parts.map { "<Part><PartNumber>\($0.number)</PartNumber><ETag>\(xmlEscaped($0.tag))</ETag></Part>" }.joined()
         let body =
             "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\(list)</CompleteMultipartUpload>"
         var request = S3Request(
@@ -165,8 +165,4 @@ final class S3Upload: BackupUpload {
             if let id = state.id { try? self.client.drop(upload: id, of: self.key) }
         }
     }
-}
-
-private func escaped(_ text: String) -> String {
-    text.map { ["&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;"][$0] ?? String($0) }.joined()
 }

@@ -32,7 +32,9 @@ extension StrictStore {
                 return self.upload(request, body, id, &state)
             case ("PUT", false, false, nil): return self.put(request, key, body, &state)
             case ("GET", false, false, nil), ("HEAD", false, false, nil): return self.get(request, key, state)
+            case ("POST", true, false, nil) where request["delete"] != nil: return self.deleteObjects(body, &state)
             case ("DELETE", false, false, nil):
+                if state.protectedKeys.contains(key) { return StrictAnswer(403, "AccessDenied") }
                 state.objects[key] = nil
                 return StrictAnswer(204)
             default: return StrictAnswer(400, "InvalidRequest")
@@ -150,8 +152,18 @@ extension StrictStore {
         return response
     }
 
+    private func deleteObjects(_ body: [UInt8], _ state: inout State) -> StrictAnswer {
+        guard state.supportsDeleteObjects else { return StrictAnswer(501, "NotImplemented") }
+        let keys = XMLReader.read(body)?.all("Object").compactMap { $0["Key"] } ?? []
+        guard (1...1000).contains(keys.count) else { return StrictAnswer(400, "MalformedXML") }
+        let refused = keys.filter(state.protectedKeys.contains)
+        for key in keys where !refused.contains(key) { state.objects[key] = nil }
+        let errors = refused.map { "<Error><Key>\($0)</Key><Code>AccessDenied</Code></Error>" }
+        return StrictAnswer(xml: "<DeleteResult>\(errors.joined())</DeleteResult>")
+    }
+
     private func list(_ request: StrictRequest, _ state: State) -> StrictAnswer {
-        let (prefix, after) = (request["prefix"] ?? "", request["continuation-token"] ?? "")
+        let (prefix, after) = (request["prefix"] ?? "", request["continuation-token"] ?? request["start-after"] ?? "")
         // A folder that was asked for as one stands for all that is in it.
         let folds = request["delimiter"] == "/"
         let all = state.objects.keys.filter { $0.hasPrefix(prefix) }.map { name in

@@ -64,6 +64,9 @@ final class StrictStore: S3Transport {
         var isFull = false
         var conditions = Conditions.standard
         var listsUploads = true
+        var supportsDeleteObjects = true
+        /// Objects that the bucket's policy protects from deletion.
+        var protectedKeys: Set<String> = []
         /// Keys that may not write.
         var readOnlyKeys: Set<String> = []
         /// The encryption headers that the bucket's policy requires.

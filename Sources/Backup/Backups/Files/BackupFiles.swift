@@ -82,7 +82,8 @@ extension BackupFiles {
         let mark = FileName(isMoved ? String(entry.name.dropLast()) : entry.name)
         guard let retired = mark.retired else { return }
         let folder = isMoved ? entry.name : "\(mark.folder)\(retired)/"
-        try self.remove(try self.list(folder).map(\.name) + [mark.name])
+        try self.removeInAnyOrder(try self.list(folder).map(\.name))
+        try self.remove([mark.name])
     }
 }
 

@@ -68,6 +68,18 @@ package struct FencedFiles: BackupFiles {
     }
 }
 
+extension FencedFiles: BulkOperations {
+    package func bulkRemove(_ names: [String]) throws(BackupError) {
+        for start in stride(from: 0, to: names.count, by: Self.removalBatchSize) {
+            try self.owned().removeInAnyOrder(Array(names[start...].prefix(Self.removalBatchSize)))
+        }
+    }
+
+    package func bulkList(_ prefix: String, after name: String, firstPageOnly: Bool) throws(BackupError) -> ListingPage {
+        try self.files.list(prefix, after: name, firstPageOnly: firstPageOnly)
+    }
+}
+
 private final class FencedUpload: BackupUpload {
     private let upload: any BackupUpload
     private let files: FencedFiles

@@ -35,6 +35,7 @@ struct S3Request: Sendable {
         switch (self.method, self.query.first?.name) {
         case ("GET", "list-type"): "LIST"
         case ("GET", "uploads"): "LIST of uploads"
+        case ("POST", "delete"): "DELETE of several objects"
         case ("POST", "uploads"): "starting an upload"
         case ("POST", "uploadId"): "completing an upload"
         case ("DELETE", "uploadId"): "aborting an upload"

@@ -149,3 +149,19 @@ struct XMLReader {
         return true
     }
 }
+
+/// Text for the content of an XML element. Control characters are escaped too, because a parser would normalize line ends.
+func xmlEscaped(_ text: String) -> String {
+    var escaped = ""
+    for scalar in text.unicodeScalars {
+        switch scalar {
+        case "&": escaped += "&amp;"
+        case "<": escaped += "&lt;"
+        case ">": escaped += "&gt;"
+        case "\"": escaped += "&quot;"
+        case _ where scalar.value < 32: escaped += "&#\(scalar.value);"
+        default: escaped.unicodeScalars.append(scalar)
+        }
+    }
+    return escaped
+}

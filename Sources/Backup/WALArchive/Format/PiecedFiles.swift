@@ -279,6 +279,15 @@ public final class PiecedFiles: BackupFiles {
     }
 }
 
+extension PiecedFiles: BulkOperations {
+    package func bulkRemove(_ names: [String]) throws(BackupError) { try self.files.removeInAnyOrder(names) }
+
+    /// Lists pieces, but not the files that they make up. No piece is read.
+    package func bulkList(_ prefix: String, after name: String, firstPageOnly: Bool) throws(BackupError) -> ListingPage {
+        try self.files.list(prefix, after: name, firstPageOnly: firstPageOnly)
+    }
+}
+
 extension PiecedFiles {
     /// The same files, which refuse every change once the writer has lost the store.
     public func fenced(for writer: StoreWriter) -> PiecedFiles {
