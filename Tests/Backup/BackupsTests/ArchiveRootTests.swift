@@ -205,6 +205,37 @@ import WALArchive
         #expect(files.takeCalls() == [.list: 1])
     }
 
+    @Test func pruningReadsOnlyTheManifestsThatItRemovesAndTheNext() throws {
+        let store = try Store(.memory, segments: 40)
+        let files = try #require(store.files as? MemoryFiles)
+        let disk = BackupDisk(store.disk, stores: OneStore(files: files), scratch: "/scratch")
+        _ = files.takeCalls()
+        #expect(try ArchiveRoot(of: files, disk: disk).directory(Self.location).prune(through: 30))
+        #expect(files.takeCalls()[.read] == 4)
+        #expect(try store.names() == Self.expected(3, closed: 40))
+    }
+
+    @Test(arguments: Kind.allCases) func nothingIsPrunedWhileALaterSegmentIsMissing(kind: Kind) throws {
+        let store = try Store(kind, segments: 9)
+        try store.files.remove(try store.files.list("archive/\(Self.location.name)/\(Self.segment(6))").map(\.name))
+        let before = try store.names()
+        #expect(try !store.root.directory(Self.location).prune(through: 20) && store.names() == before)
+    }
+
+    @Test(arguments: Kind.allCases) func aSegmentThatDoesNotMatchItsManifestIsNotPruned(kind: Kind) throws {
+        let store = try Store(kind, segments: 5)
+        try store.files.put("archive/\(Self.location.name)/\(Self.segment(1))", [1], if: .always)
+        #expect(try !store.root.directory(Self.location).prune(through: 30) && store.names() == Self.expected(0, closed: 5))
+    }
+
+    /// The archiver prepares its next segment under this name.
+    @Test func pruningLeavesOtherFiles() throws {
+        let store = try Store(.directory, segments: 5)
+        try store.files.put("archive/\(Self.location.name)/0.tmp", [1], if: .absent)
+        #expect(try store.root.directory(Self.location).prune(through: 30))
+        #expect(try store.names() == ["0.tmp"] + Self.expected(3, closed: 5))
+    }
+
     @Test func aBucketThatCannotBeReadIsNotDamaged() throws {
         let store = try Store(.memory, segments: 2)
         let files = try #require(store.files as? MemoryFiles)

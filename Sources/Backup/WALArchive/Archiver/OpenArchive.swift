@@ -25,6 +25,8 @@ final class OpenArchive {
     private var openedAt: Timestamp
     /// Of the open segment, once it has marks.
     private var marker: TimeMarker?
+    /// The hash of the newest manifest, which the next one names.
+    private var head = ""
 
     /// Segments are cut by this class alone, and grow as they are written.
     private static let configuration = WALConfiguration(segmentBytes: .max, commitIsDurable: true, preallocates: false)
@@ -53,7 +55,7 @@ final class OpenArchive {
     ) throws {
         let path = "\(root)/\(location.name)"
         let directory = ArchiveDirectory(path, disk: disk)
-        let catalog = try directory.catalog()
+        let catalog = try directory.endsCatalog()
         let base = try catalog.start.map { WALSnapshot(index: $0.index, term: $0.term) } ?? Self.base(of: location, path, disk)
         // Each closed segment ends with a snapshot record, so that only what follows it is read again.
         let start = catalog.closed.last.map { WALSnapshot(index: $0.last.index, term: $0.last.term) } ?? base
@@ -77,6 +79,7 @@ final class OpenArchive {
         // What was proven before a restart stays so.
         self.completeUntil = TimeMark.completeUntil(marks, after: start.index)
         self.beganAt = catalog.closed.first?.openedAt ?? self.openedAt
+        self.head = catalog.head
         // A crash came between beginning a segment and closing the one before: what that one has is known only now.
         let unclosed = catalog.open.filter { $0 != "\(log.segment)" }
         if let name = unclosed.last {
@@ -97,7 +100,7 @@ final class OpenArchive {
 
     /// Looks where the archive begins now: old segments were removed.
     func readBase() throws {
-        if let start = try self.directory.catalog().start { self.base = start }
+        if let start = try self.directory.start() { self.base = start }
     }
 
     /// Makes committed entries durable and marks when they were seen.
@@ -163,9 +166,9 @@ final class OpenArchive {
     }
 
     private func close(_ name: String, _ now: Timestamp) throws {
-        _ = try self.directory.close(
+        let segment = try self.directory.close(
             name, cluster: self.cluster, clusterID: String(self.clusterID, radix: 16), after: self.segmentBase,
-            last: self.position,
-            openedAt: self.openedAt, closedAt: now)
+            last: self.position, openedAt: self.openedAt, closedAt: now, previous: self.head)
+        self.head = ArchiveDirectory.link(to: segment.encoded())
     }
 }

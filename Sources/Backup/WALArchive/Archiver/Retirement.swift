@@ -40,9 +40,10 @@ struct Retirement {
 
     /// Whether an archive is of an earlier life of this cluster, and ended before all that is kept.
     private func isOver(_ directory: ArchiveDirectory, before time: Timestamp) throws -> Bool {
-        let catalog = try directory.catalog()
         // The newest one's mark counts: an archive is one cluster's, and older segments may bear none.
-        guard catalog.damaged.isEmpty, catalog.closed.last?.cluster == self.cluster else { return false }
-        return try directory.lastMark().map { $0 < time } ?? false
+        let ends = try directory.catalog(.ends(1))
+        guard ends.damaged.isEmpty, ends.closed.last?.cluster == self.cluster, let last = try directory.lastMark(), last < time
+        else { return false }
+        return try directory.catalog().damaged.isEmpty
     }
 }

@@ -2,6 +2,7 @@ public import Backups
 internal import Digests
 internal import Glibc
 public import Platform
+internal import WriteAheadLog
 internal import YAML
 
 /// A directory with the archived log of one cluster, without gaps from one entry on.
@@ -54,6 +55,8 @@ public struct ArchiveDirectory: Sendable {
         /// The entry before the archive's first, where older segments were removed.
         public var start: LogPosition?
 
+        /// The names of all segments that have a manifest, oldest first, including those outside the ``Scope``.
+        var closedNames: [String] = []
         /// The stored form of each closed segment that is compressed or encrypted, by name.
         var stored: [String: StoredForm] = [:]
         /// The hash that the next manifest names.
@@ -66,16 +69,44 @@ public struct ArchiveDirectory: Sendable {
         var isMoving = false
     }
 
+    /// The closed segments whose manifests a ``Catalog`` reads. An archive has thousands, and in a bucket each is a request.
+    /// Missing files are found from the names in every scope.
+    enum Scope {
+        case all
+        /// This many of the oldest, and as many of the newest.
+        case ends(Int)
+        /// Those that end at or before an entry, and the one after them.
+        case through(UInt64)
+
+        fileprivate func includes(_ name: String, at place: Int, of count: Int) -> Bool {
+            switch self {
+            case .all: true
+            case .ends(let length): place < length || place >= count - length
+            case .through(let index): place == 0 || max(SegmentName(name)?.index ?? 0, 1) - 1 <= index
+            }
+        }
+    }
+
     /// Reads every manifest and checks the size of every closed segment. The catalog names damaged files; errors are thrown
     /// where the archive, or a bucket with it, cannot be read at all.
-    public func catalog() throws(BackupError) -> Catalog {
-        var catalog = try self.look()
+    public func catalog() throws(BackupError) -> Catalog { try self.catalog(.all) }
+
+    /// A catalog whose `closed` has only the segments of a scope.
+    func catalog(_ scope: Scope) throws(BackupError) -> Catalog {
+        var catalog = try self.look(scope)
         // What retention removes meanwhile looks like damage.
-        for _ in 0..<2 where catalog.isMoving { catalog = try self.look() }
+        for _ in 0..<2 where catalog.isMoving { catalog = try self.look(scope) }
         return catalog
     }
 
-    private func look() throws(BackupError) -> Catalog {
+    /// A catalog with the first and the last closed segment, which is all that a writer needs. If the last one is damaged, all
+    /// manifests are read to find where the intact part ends.
+    func endsCatalog() throws(BackupError) -> Catalog {
+        let catalog = try self.catalog(.ends(1))
+        return try catalog.closed.last?.name == catalog.closedNames.last ? catalog : self.catalog()
+    }
+
+    private func look(_ scope: Scope) throws(BackupError) -> Catalog {
         let disk = (self.disk.stored as? BackupDisk)?.forOneLook() ?? self.disk.stored
         var catalog = Catalog()
         do throws(DiskError) { catalog.names = try disk.list(self.path) } catch {
@@ -89,7 +120,12 @@ public struct ArchiveDirectory: Sendable {
             let segment = String(name.dropLast(Self.manifestSuffix.count))
             if !all.contains(segment) { catalog.damaged[segment] = "is missing, although its manifest is here" }
         }
-        for name in kept where name.hasSuffix(Self.segmentSuffix) {
+        let segments = kept.filter { $0.hasSuffix(Self.segmentSuffix) }
+        let closedCount = segments.count { all.contains($0 + Self.manifestSuffix) }
+        var (sequence, isAdjacent): (UInt64?, Bool) = (nil, true)
+        for name in segments {
+            let expected = sequence.map { $0 &+ 1 }
+            sequence = SegmentName(name)?.sequence
             guard all.contains(name + Self.manifestSuffix) else {
                 catalog.open.append(name)
                 continue
@@ -97,7 +133,16 @@ public struct ArchiveDirectory: Sendable {
             if let first = catalog.open.first {
                 catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, although later segments have"
             }
-            try self.add(name, isEncoded: all.contains(name + Self.storedSuffix), to: &catalog, disk)
+            let isRead = scope.includes(name, at: catalog.closedNames.count, of: closedCount)
+            catalog.closedNames.append(name)
+            if isRead {
+                try self.add(
+                    name, isEncoded: all.contains(name + Self.storedSuffix), isAdjacent: isAdjacent, to: &catalog, disk)
+            }
+            isAdjacent = isRead
+            if let expected, let sequence, sequence != expected, catalog.damaged[name] == nil {
+                catalog.damaged[name] = "the segments before it are missing"
+            }
         }
         return catalog
     }
@@ -113,7 +158,10 @@ public struct ArchiveDirectory: Sendable {
         }
     }
 
-    private func add(_ name: String, isEncoded: Bool, to catalog: inout Catalog, _ disk: any Disk) throws(BackupError) {
+    /// - Parameter isAdjacent: False if the manifest before it was skipped, so that the link between them cannot be checked.
+    private func add(
+        _ name: String, isEncoded: Bool, isAdjacent: Bool, to catalog: inout Catalog, _ disk: any Disk
+    ) throws(BackupError) {
         try self.noting(name, in: &catalog) { catalog throws(BackupError) in
             let path = "\(self.path)/\(name)\(Self.manifestSuffix)"
             let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
@@ -129,7 +177,7 @@ public struct ArchiveDirectory: Sendable {
                 throw BackupError(.damaged, "\(self.path)/\(name): has \(size) bytes, not the \(expected) of its manifest")
             }
             let before = catalog.closed.last?.last ?? catalog.start
-            guard segment.previous == catalog.head, before == nil || segment.after == before else {
+            guard !isAdjacent || segment.previous == catalog.head && (before == nil || segment.after == before) else {
                 let what = catalog.closed.last.map { "the manifest before it, of \($0.name)" } ?? "where the archive begins"
                 throw BackupError(.damaged, "\(path): does not follow \(what)")
             }
@@ -167,11 +215,20 @@ public struct ArchiveDirectory: Sendable {
         _ name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
         closedAt: Timestamp
     ) throws(BackupError) -> ArchivedSegment {
-        let catalog = try self.catalog()
+        try self.close(
+            name, cluster: cluster, clusterID: clusterID, after: after, last: last, openedAt: openedAt, closedAt: closedAt,
+            previous: try self.endsCatalog().head)
+    }
+
+    /// - Parameter previous: The hash of the manifest before it; empty for the first.
+    func close(
+        _ name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
+        closedAt: Timestamp, previous: String
+    ) throws(BackupError) -> ArchivedSegment {
         let (size, hash) = try self.hash(name, progress: nil)
         let segment = ArchivedSegment(
             name: name, cluster: cluster, clusterID: clusterID, after: after, last: last, openedAt: openedAt,
-            closedAt: closedAt, sizeBytes: size, sha256: hash, previous: catalog.head)
+            closedAt: closedAt, sizeBytes: size, sha256: hash, previous: previous)
         try self.files.put("\(self.folder)\(name)\(Self.manifestSuffix)", segment.encoded(), if: .always)
         return segment
     }

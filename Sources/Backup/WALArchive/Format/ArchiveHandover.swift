@@ -15,7 +15,7 @@ extension ArchiveRoot {
     /// Finds where an archive ends. One without entries is removed, because its successor takes its name.
     func handOver(_ location: ArchiveLocation) throws(BackupError) -> ArchiveHandover {
         let directory = self.readingPieces.directory(location)
-        let catalog = try directory.catalog()
+        let catalog = try directory.endsCatalog()
         var end = max(location.base, catalog.closed.last?.last.index ?? 0)
         for segment in catalog.open {
             do { end = max(end, try directory.times(of: segment).last?.index ?? 0) } catch {

@@ -1,5 +1,6 @@
 public import Backups
 public import Platform
+internal import WriteAheadLog
 internal import YAML
 
 /// Where an archive begins since older segments were removed. It is written before they go, to prove that nothing after it is
@@ -46,15 +47,22 @@ struct ArchiveStart: Sendable, Hashable {
 }
 
 extension ArchiveDirectory {
-    /// Removes the closed segments that end at an entry or before it, and what an interrupted removal left. It removes the
-    /// oldest first, so that there is never a gap. The newest closed segment stays, since the archive continues from its end.
-    /// Where anything is damaged, all segments stay.
+    /// The entry before the archive's first; nil if no segment was removed, or the record of that is damaged.
+    func start() throws(BackupError) -> LogPosition? {
+        guard let file = try self.files.stat(self.folder + Self.startName) else { return nil }
+        let bytes = try self.files.read(file.name, at: 0, count: 1 << 20)
+        return (try? ArchiveStart(decoding: bytes, of: file.name))?.after
+    }
+
+    /// Removes the closed segments that end at an entry or before it, and what an interrupted removal left. The new start is
+    /// recorded first, so readers never see a gap. The newest closed segment stays, since the archive continues from its end.
+    /// Nothing is removed while any segment or manifest is missing, or one of those to be removed does not match its manifest.
     /// - Returns: Whether any was removed.
     @discardableResult
     public func prune(through index: UInt64) throws(BackupError) -> Bool {
         // Whoever has changed it since then has seen something else: that one removes.
         let start = try self.files.stat(self.folder + Self.startName)
-        let catalog = try self.catalog()
+        let catalog = try self.catalog(.through(index))
         guard catalog.damaged.isEmpty else { return false }
         var first = catalog.first
         let count = try self.removable(catalog, through: index)
@@ -70,14 +78,17 @@ extension ArchiveDirectory {
             }
             first = kept.name
         }
-        // A file that is being written has a `.` before its name.
         let leftovers = catalog.names.filter { name in
-            (name.hasPrefix(".") ? String(name.dropFirst()) : name) < first && name != Self.startName
+            // A file that is being written has a `.` before its name. The archiver's next segment, `0.tmp`, sorts first too.
+            let segment = String(name.dropFirst(name.hasPrefix(".") ? 1 : 0).prefix(first.count))
+            return SegmentName(segment) != nil && segment < first
         }
+        var files: [String] = []
         for name in leftovers {
             let file = self.folder + name
-            try self.files.remove(name.hasSuffix(Self.piecesSuffix) ? try self.files.list("\(file)/").map(\.name) : [file])
+            files += name.hasSuffix(Self.piecesSuffix) ? try self.files.list("\(file)/").map(\.name) : [file]
         }
+        try self.files.removeInAnyOrder(files)
         return !leftovers.isEmpty
     }
 
@@ -98,9 +109,11 @@ extension ArchiveDirectory {
 
     /// The first mark that proves an entry; nil while there is none.
     public func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
-        let catalog = try self.catalog()
-        let names = catalog.closed.filter { $0.last.index >= index }.map(\.name) + catalog.open
-        for name in names {
+        let catalog = try self.catalog(.ends(0))
+        let names = (catalog.closedNames + catalog.open).sorted()
+        // A segment is named after its first entry.
+        let first = names.lastIndex { SegmentName($0).map { $0.index <= index } ?? false } ?? 0
+        for name in names[first...] {
             if let mark = try self.times(of: name).first(where: { $0.index >= index }) { return mark }
         }
         return nil
@@ -108,7 +121,7 @@ extension ArchiveDirectory {
 
     /// The time of the newest mark or, without open segments, when the newest one was closed; nil for an empty archive.
     public func lastMark() throws(BackupError) -> Timestamp? {
-        let catalog = try self.catalog()
+        let catalog = try self.endsCatalog()
         for name in catalog.open.reversed() {
             if let mark = try self.times(of: name).last { return mark.time }
         }
