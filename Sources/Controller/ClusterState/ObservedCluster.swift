@@ -49,6 +49,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var archive: ArchiveObservation?
     /// The segments of the cluster's WAL archives in the backup store.
     public var archives = ArchiveListing()
+    /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
+    package var isBackupStoreHeld = false
     /// The cluster's certificate authorities, oldest first; nil when they are not known.
     public var authorities: [AuthorityStatus]? = []
     /// Why they are not.

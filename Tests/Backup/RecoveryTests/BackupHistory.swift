@@ -288,7 +288,7 @@ final class BackupHistory {
 
 /// Reports the paths that a reader lists or opens, so that a test can act at any point of its work.
 // Unchecked: one thread runs the reader and the history.
-private final class ObservedDisk: Disk, @unchecked Sendable {
+final class ObservedDisk: Disk, @unchecked Sendable {
     private let disk: any Disk
     private let willRead: (String) -> Void
 

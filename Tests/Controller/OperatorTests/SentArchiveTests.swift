@@ -501,7 +501,7 @@ struct SentArchiveStateTests {
         #expect(Self.failure(state, after: 1199) == nil)
     }
 
-    @Test("In a quiet cluster a failure is told after a minute; one of retention says that entries arrive")
+    @Test("In a quiet cluster a failure is told after a minute")
     func timeout() {
         var state = SentArchiveState(bucket: "s3://b", spool: "/s")
         state.add(Self.local(3), at: Self.start)
@@ -510,11 +510,24 @@ struct SentArchiveStateTests {
         state.receive(ArchiveError("no answer"), at: Self.start + .seconds(30))
         #expect(Self.failure(state, after: 59) == nil && state.failures == 2)
         #expect(Self.failure(state, after: 60)?.hasSuffix("nothing has been uploaded to s3://b since \(Self.start)") == true)
-        var delivery = Self.delivery(3)
-        delivery.retention = ArchiveError("AccessDenied")
-        state.receive(delivery, at: Self.start + .seconds(60))
-        #expect(Self.failure(state, after: 119) == nil && state.failures == 0)
-        #expect(Self.failure(state, after: 120)?.hasPrefix("AccessDenied. The WAL is still archived") == true)
+        state.receive(Self.delivery(3), at: Self.start + .seconds(60))
+        #expect(Self.failure(state, after: 120) == nil && state.failures == 0)
+    }
+
+    @Test("A failure of housekeeping is reported after a minute, and says that entries are still archived")
+    func housekeepingFailure() {
+        var state = HousekeepingState()
+        func failure(after seconds: Int64) -> String? {
+            var seen = Self.local(3)
+            state.add(to: &seen, of: nil, now: Self.start + .seconds(seconds))
+            return seen.failure
+        }
+        state.receive(.init(failure: ArchiveError("AccessDenied")), at: Self.start)
+        state.receive(.init(failure: ArchiveError("AccessDenied")), at: Self.start + .seconds(30))
+        #expect(failure(after: 59) == nil)
+        #expect(failure(after: 60)?.hasPrefix("AccessDenied. The WAL is still archived") == true)
+        state.receive(.init(), at: Self.start + .seconds(60))
+        #expect(failure(after: 61) == nil)
     }
 
     @Test("It is known since when the first entry waits, however many come after it")

@@ -67,10 +67,6 @@ public final class LogArchiver {
     private var began: String?
     /// Whether the existing archive cannot be continued.
     private var mustBegin = false
-    /// What the archives were last reduced to; nil when there may be more to remove.
-    private var retained: KeptSnapshots?
-    /// When the oldest snapshot's last entry was proven to be there.
-    private var proof: TimeMark?
     /// What the last round left; nil before the first, and after an error. An ``ArchiveMirror`` goes by it.
     public private(set) var spooled: Spooled?
     /// Up to where ``pruneSpool(_:through:)`` has removed what it may.
@@ -102,23 +98,15 @@ public final class LogArchiver {
     }
 
     /// Removes what no kept snapshot needs: of the archives of the cluster that is followed, and of those of its earlier lives.
+    /// For a caller that does everything on one thread. ``LogArchives`` runs retention beside the archiver instead.
     /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
     ///   nil while that is not known.
     public func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
         guard let archive = self.archive else { return nil }
-        return try ArchiveError.wrapping {
-            if self.retained != kept {
-                try Retirement(root: self.archives, cluster: self.cluster).run(kept, live: archive.location)
-                try archive.readBase()
-                self.retained = kept
-                self.proof = nil
-            }
-            guard let index = kept.oldest[archive.clusterID] else { return nil }
-            if self.proof == nil {
-                self.proof = try archive.directory.proof(of: index).map { TimeMark(index: index, time: $0.time) }
-            }
-            return self.proof
-        }
+        let housekeeper = ArchiveHousekeeper(root: self.archives, cluster: self.cluster, disk: self.disk)
+        try housekeeper.retain(kept, ArchiveEnd(location: archive.location, index: archive.position.index))
+        try ArchiveError.wrapping { try archive.readBase() }
+        return housekeeper.findings?.mark
     }
 
     /// Removes from this machine what a bucket has; see ``ArchiveMirror/safe``. The newest closed segment stays. Does nothing
@@ -154,7 +142,6 @@ public final class LogArchiver {
     private func follow(_ log: String, _ commit: Commit?, _ now: Timestamp) throws -> Progress {
         if self.follower == nil || self.source != log || !self.isLog(of: commit?.member) {
             try self.attach(to: log, now)
-            self.retained = nil
         }
         guard var follower = self.follower, let archive = self.archive else {
             preconditionFailure("attached above")
@@ -175,7 +162,7 @@ public final class LogArchiver {
         do {
             try archive.append(committed, now)
             if let commit, commit.index <= archive.position.index { try archive.complete(until: commit.time) }
-            if try archive.closeIfDue(now) { self.retained = nil }
+            try archive.closeIfDue(now)
         } catch {
             // What was read may not be in the archive: the next round opens it again, and reads on from where it really ends.
             self.close()

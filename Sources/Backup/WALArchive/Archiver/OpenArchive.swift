@@ -137,11 +137,10 @@ final class OpenArchive {
     }
 
     /// Closes the open segment when it is large or old enough, and begins the next.
-    /// - Returns: Whether it was.
-    func closeIfDue(_ now: Timestamp) throws -> Bool {
+    func closeIfDue(_ now: Timestamp) throws {
         let hasEntries = self.position.index > self.segmentBase.index
         let isDue = self.log.segmentSize >= self.settings.segmentBytes || now - self.openedAt >= self.settings.segmentAge
-        guard hasEntries, isDue else { return false }
+        guard hasEntries, isDue else { return }
         let name = "\(self.log.segment)"
         try self.log.append(WALSnapshot(index: self.position.index, term: self.position.term))
         try self.log.cut()
@@ -150,7 +149,6 @@ final class OpenArchive {
         try self.close(name, now)
         self.segmentBase = self.position
         self.openedAt = now
-        return true
     }
 
     /// How far it is durable.

@@ -19,23 +19,25 @@ struct Retirement {
     /// What the cluster's archives are marked with.
     let cluster: String
 
-    /// - Parameter live: The archive that is written to: it is never removed whole.
-    func run(_ kept: KeptSnapshots, live: ArchiveLocation) throws {
+    /// - Parameters:
+    ///   - live: The archive that is written to: it is never removed whole.
+    ///   - mayRemove: Asked before each removal.
+    func run(_ kept: KeptSnapshots, live: ArchiveLocation, mayRemove: () -> Bool = { true }) throws {
         let archives = try self.root.locations()
         for location in archives {
             let directory = self.root.directory(location)
             if let index = kept.oldest[location.clusterID] {
                 let next = archives.filter { $0.clusterID == location.clusterID && $0.base > location.base }.map(\.base).min()
                 if location != live, let next, next <= index {
-                    try self.root.retire(location)
+                    if mayRemove() { try self.root.retire(location) }
                 } else {
-                    try directory.prune(through: index)
+                    try directory.prune(through: index, mayRemove: mayRemove)
                 }
             } else if location != live, kept.oldest[live.clusterID] != nil, try self.isOver(directory, before: kept.since) {
-                try self.root.retire(location)
+                if mayRemove() { try self.root.retire(location) }
             }
         }
-        try self.root.sweep()
+        if mayRemove() { try self.root.sweep() }
     }
 
     /// Whether an archive is of an earlier life of this cluster, and ended before all that is kept.

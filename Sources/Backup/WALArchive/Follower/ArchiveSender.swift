@@ -1,4 +1,5 @@
 internal import Backups
+internal import Codecs
 internal import Platform
 internal import Synchronization
 
@@ -8,14 +9,9 @@ actor ArchiveSender {
     struct Delivery: Sendable {
         /// Nil while that is not known.
         var sent: ArchiveMirror.Sent?
-        /// See ``LogArchiver/retain(_:)``.
-        var proof: TimeMark?
-        /// Why what no snapshot needs could not be removed there.
-        var retention: ArchiveError?
+        var end: ArchiveEnd?
         /// What is there and need not be here any more.
         var safe: Safe?
-        /// What was archived, and is gone from both places.
-        var loss: ArchiveMirror.Loss?
         /// What a person may want to know: sentences without their full stops.
         var news: [String] = []
     }
@@ -83,8 +79,8 @@ actor ArchiveSender {
         _ errand: LogArchiveFollower.BucketTask, with follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
     ) async -> String? {
         switch errand {
-        case .send(let spooled, let kept):
-            let result = await self.send(spooled, isLast ? nil : kept, isLast: isLast, now: clock.now())
+        case .send(let spooled):
+            let result = await self.send(spooled, isLast: isLast, now: clock.now())
             await follower.receive(result, at: clock.now())
             let news = (try? result.get())?.news ?? []
             return news.isEmpty ? nil : news.joined(separator: "; ")
@@ -110,17 +106,7 @@ actor ArchiveSender {
 
     private func look() -> Bool { (try? self.files().entries("archive/")) != nil }
 
-    private func files() throws(ArchiveError) -> PiecedFiles {
-        do throws(BackupError) {
-            guard let files = try self.buckets?.files(of: self.bucket) else {
-                throw BackupError(.refused, "\(self.bucket.path): buckets are not supported here")
-            }
-            let pieced = files as? PiecedFiles ?? PiecedFiles(files)
-            return self.route.writer.map { pieced.fenced(for: $0) } ?? pieced
-        } catch {
-            throw ArchiveError(error.message)
-        }
-    }
+    private func files() throws(ArchiveError) -> PiecedFiles { try self.route.files(of: self.bucket, in: self.buckets) }
 
     private func prepare(_ clusterID: UInt64, now: Timestamp) -> Result<String?, ArchiveError> {
         // By now another may have opened what would be changed here.
@@ -128,19 +114,12 @@ actor ArchiveSender {
         return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
     }
 
-    private func send(
-        _ spooled: Spooled, _ kept: KeptSnapshots?, isLast: Bool, now: Timestamp
-    ) -> Result<Delivery, ArchiveError> {
+    private func send(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
         Result { () throws(ArchiveError) in
             let mirror = try self.opened()
-            var delivery = Delivery(sent: try mirror.send(spooled, isLast: isLast, now: now))
-            do throws(ArchiveError) {
-                delivery.proof = try kept.map { kept throws(ArchiveError) in try mirror.retain(kept) } ?? nil
-            } catch {
-                delivery.retention = error
-            }
+            var delivery = Delivery(sent: try mirror.upload(spooled, isLast: isLast, now: now))
+            delivery.end = mirror.end
             delivery.safe = mirror.safe.map { Safe(location: $0.0, through: $0.through) }
-            delivery.loss = mirror.loss
             delivery.news = mirror.takeNews()
             return delivery
         }
@@ -148,13 +127,41 @@ actor ArchiveSender {
 
     private func opened() throws(ArchiveError) -> ArchiveMirror {
         if let mirror { return mirror }
-        var settings = ArchiveMirror.Settings()
-        settings.lag = self.route.timeout ?? settings.lag
-        settings.encoding = self.route.encoding
-        let files = try self.files()
         let mirror = ArchiveMirror(
-            spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk, settings: settings)
+            spool: self.route.root, files: try self.files(), cluster: self.route.cluster, disk: self.disk,
+            settings: self.route.mirrorSettings)
         self.mirror = mirror
         return mirror
+    }
+}
+
+extension LogArchives.Source.Route {
+    var mirrorSettings: ArchiveMirror.Settings {
+        var settings = ArchiveMirror.Settings()
+        settings.lag = self.timeout ?? settings.lag
+        settings.encoding = self.encoding
+        return settings
+    }
+
+    /// The files of the store, which refuse changes once the writer has lost it.
+    func files(of bucket: BackupLocation, in buckets: (any BackupStores)?) throws(ArchiveError) -> PiecedFiles {
+        do throws(BackupError) {
+            guard let files = try buckets?.files(of: bucket) else {
+                throw BackupError(.refused, "\(bucket.path): buckets are not supported here")
+            }
+            let pieced = files as? PiecedFiles ?? PiecedFiles(files)
+            return self.writer.map { pieced.fenced(for: $0) } ?? pieced
+        } catch {
+            throw ArchiveError(error.message)
+        }
+    }
+
+    /// The path of the backup store. Without a bucket, the archives are in a directory of the store itself.
+    var storePath: String { self.bucket?.path ?? String(self.root[..<(self.root.lastIndex(of: "/") ?? self.root.endIndex)]) }
+
+    /// Checks ownership of a directory store that the archiver writes to itself. ``files(of:in:)`` checks any other.
+    func requireDirectoryOwnership(on disk: any Disk) throws(BackupError) {
+        guard self.bucket == nil, let writer else { return }
+        try writer.requireOwnership(of: DirectoryFiles(path: "\(self.storePath)/", disk: disk))
     }
 }

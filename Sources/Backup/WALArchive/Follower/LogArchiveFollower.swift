@@ -2,6 +2,7 @@ internal import Backups
 internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
+internal import Synchronization
 
 /// One cluster's archive and the watch stream that it is compared with, on a thread that may block.
 actor LogArchiveFollower {
@@ -25,6 +26,11 @@ actor LogArchiveFollower {
     private var isClosed = false
     /// How far the archive here was durable after the last round that succeeded.
     private var spooled: Spooled?
+    /// How far the archive has come in the backup store; nil while that is not known.
+    private var stored: ArchiveEnd?
+    private var housekeeping = HousekeepingState()
+    /// The archive that the last round wrote to; nil if it failed, or the archiver is closed. Read by other threads.
+    private let writing = Mutex<ArchiveLocation?>(nil)
     private let disk: any Disk
     private var now = Timestamp(seconds: 0)
 
@@ -40,12 +46,20 @@ actor LogArchiveFollower {
     }
 
     var observation: ArchiveObservation? {
-        guard let remote else { return self.local }
-        return remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now)
+        var seen = self.local
+        if let remote { seen = remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) }
+        guard var seen else { return nil }
+        self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
+        return seen
     }
 
     func close() {
         self.isClosed = true
+        self.closeArchiver()
+    }
+
+    private func closeArchiver() {
+        self.writing.withLock { $0 = nil }
         self.archiver.close()
     }
 
@@ -64,14 +78,15 @@ actor LogArchiveFollower {
             try self.requireOwnership()
             let progress = try self.archiver.round(
                 following: self.source.log, commit: self.source.commit, now: now)
-            // What is in a bucket is removed there by whoever sends, and here once it has arrived.
-            let kept = self.remote == nil ? self.source.kept : nil
-            let proof = try kept.map { kept throws(ArchiveError) in try self.archiver.retain(kept) }
-            self.observe(progress, proof ?? nil)
+            self.observe(progress)
             self.spooled = self.archiver.spooled
+            let location = self.spooled?.location
+            self.writing.withLock { $0 = location }
+            if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
             if let local { self.remote?.add(local, at: now) }
             return progress.position.index < progress.commit ? .zero : pause
         } catch {
+            self.writing.withLock { $0 = nil }
             if self.local == nil {
                 let nowhere = LogPosition(index: 0, term: 0)
                 self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
@@ -83,20 +98,18 @@ actor LogArchiveFollower {
 
     /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.
     private func requireOwnership() throws(ArchiveError) {
-        guard self.source.bucket == nil, let writer = self.source.writer, let slash = self.source.root.lastIndex(of: "/")
-        else { return }
         do throws(BackupError) {
-            try writer.requireOwnership(of: DirectoryFiles(path: String(self.source.root[...slash]), disk: self.disk))
+            try self.source.route.requireDirectoryOwnership(on: self.disk)
         } catch {
             // Releases the archive's lock for the new owner.
-            if error.code == .refused { self.archiver.close() }
+            if error.code == .refused { self.closeArchiver() }
             throw ArchiveError(error.message)
         }
     }
 
     private var pause: Duration { min(max(self.source.maxLag / 8, .milliseconds(100)), .seconds(1)) }
 
-    private func observe(_ progress: LogArchiver.Progress, _ proof: TimeMark?) {
+    private func observe(_ progress: LogArchiver.Progress) {
         var observation = ArchiveObservation(
             base: progress.base, position: progress.position, clusterID: String(progress.clusterID, radix: 16),
             openedAt: progress.openedAt)
@@ -104,7 +117,6 @@ actor LogArchiveFollower {
         observation.began = progress.began
         observation.disagreement = self.local?.disagreement
         observation.disagreementRevision = self.local?.disagreementRevision ?? .max
-        observation.proof = proof
         if let before = self.local?.clusterID, !before.isEmpty, before != observation.clusterID {
             // Another cluster has taken its place: what the stream reported of the old one does not concern it.
             self.forgetStream()
@@ -163,11 +175,25 @@ actor LogArchiveFollower {
         return self.nextRevision > self.goal
     }
 
+    // MARK: Housekeeping
+
+    /// What housekeeping works from; nil unless the store is known to have the archive that is being written.
+    var housekeepingTask: (end: ArchiveEnd, kept: KeptSnapshots?)? {
+        guard let stored, self.isWriting(stored.location) else { return nil }
+        return (stored, self.source.kept)
+    }
+
+    nonisolated func isWriting(_ location: ArchiveLocation) -> Bool { self.writing.withLock { $0 == location } }
+
+    func receive(_ report: HousekeepingWorker.Report, at now: Timestamp) {
+        self.housekeeping.receive(report, at: now)
+    }
+
     // MARK: The bucket
 
     /// The next step in sending the archive to its bucket.
     enum BucketTask: Sendable {
-        case send(Spooled, KeptSnapshots?)
+        case send(Spooled)
         /// To make the archive here continue what the bucket has of a cluster's log. The archiver waits for it.
         /// - Parameter canGoOn: Whether the archiver could go on without: there is an archive of that log here.
         case prepare(UInt64, canGoOn: Bool)
@@ -178,7 +204,7 @@ actor LogArchiveFollower {
     func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
         guard !self.isClosed, self.remote != nil else { return nil }
         guard self.awaitsBucket else {
-            return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0, self.source.kept) }
+            return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0) }
         }
         // Without a log there is nothing to archive yet.
         guard let clusterID = LogIdentity.clusterID(ofLog: self.source.log, self.disk) else { return nil }
@@ -227,12 +253,14 @@ actor LogArchiveFollower {
         do throws(ArchiveError) {
             let delivery = try result.get()
             self.remote?.receive(delivery, at: now)
+            self.stored = delivery.end
             // What has arrived need not be here any more.
             if let safe = delivery.safe { self.prune(safe) }
         } catch {
             self.remote?.receive(error, at: now)
             guard error.isConflict else { return }
-            self.archiver.close()
+            self.closeArchiver()
+            self.stored = nil
             self.awaitsBucket = true
             self.spooled = nil
         }

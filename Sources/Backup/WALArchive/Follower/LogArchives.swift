@@ -11,8 +11,10 @@ internal import Synchronization
 /// must tell the same. What to follow is said again at each look at a cluster, and what is not said any more is let go.
 ///
 /// Where the backup store is a bucket, an archive is written on this machine all the same, and sent from there. Each cluster
-/// has a thread for writing and one for sending, so that a store that does not answer holds up nothing else.
+/// has one thread for writing, one for sending and one for housekeeping, so that none of them waits for another.
 public final class LogArchives: Sendable {
+    /// The stores whose archives are being restored from, and must not be pruned.
+    package let holds = BackupStoreHolds()
     private let disk: any Disk
     private let clock: any WallClock
     private let buckets: (any BackupStores)?
@@ -182,12 +184,16 @@ public final class LogArchives: Sendable {
             let sender = self.sender(for: source.route)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender?.settle() }
+            let worker = HousekeepingWorker(
+                source.route, in: self.buckets, holds: self.holds, disk: self.disk,
+                on: self.thread(named: "archives.retain", for: source.root))
             var tasks = [
                 Task { [clock] in
                     await settled.value
                     await Self.copy(follower, clock)
                 },
                 Task { [clock] in await Self.listen(follower, connector, clock) },
+                Task { [clock, tell] in await Self.housekeep(follower, worker, clock, tell) },
             ]
             var sending: (ArchiveSender, Task<Void, Never>)?
             if let sender {
@@ -228,6 +234,18 @@ public final class LogArchives: Sendable {
         while !Task.isCancelled {
             if let news = await sender.turn(with: follower, clock) { tell(news) }
             try? await clock.sleep(for: await follower.sendingPause)
+        }
+    }
+
+    private static func housekeep(
+        _ follower: LogArchiveFollower, _ worker: HousekeepingWorker, _ clock: any WallClock,
+        _ tell: @escaping @Sendable (String) -> Void
+    ) async {
+        while !Task.isCancelled {
+            let report = await worker.turn(with: follower, clock)
+            for news in report.news { tell(news) }
+            // A failed turn may have listed the whole archive.
+            try? await clock.sleep(for: .seconds(report.failure == nil ? 1 : 30))
         }
     }
 

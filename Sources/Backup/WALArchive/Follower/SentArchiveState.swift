@@ -12,8 +12,6 @@ struct SentArchiveState: Sendable {
     private struct Failure {
         var message: String
         var since: Timestamp
-        /// Whether entries arrive all the same.
-        var isOfRetention = false
     }
 
     /// The store, and the directory on this machine: for people to read.
@@ -22,8 +20,6 @@ struct SentArchiveState: Sendable {
     private var clusterID = ""
     private var sent: ArchiveMirror.Sent?
     private var completeUntil: Timestamp?
-    private var proof: TimeMark?
-    private var loss: ArchiveMirror.Loss?
     private var waiting = WaitingEntries()
     private var failure: Failure?
     private var conflict: (message: String, last: Timestamp, isRepeated: Bool)?
@@ -53,32 +49,24 @@ struct SentArchiveState: Sendable {
 
     mutating func receive(_ delivery: ArchiveSender.Delivery, at now: Timestamp) {
         self.failures = 0
-        self.proof = delivery.proof
-        self.loss = delivery.loss
         if let sent = delivery.sent {
             let isNew = self.sent?.clusterID != sent.clusterID || self.sent?.base != sent.base
             self.completeUntil = [isNew ? nil : self.completeUntil, sent.completeUntil].compactMap(\.self).max()
             self.waiting.remove(through: sent.position.index)
         }
         self.sent = delivery.sent
-        if let retention = delivery.retention {
-            self.fail(retention.message, isOfRetention: true, at: now)
-        } else {
-            self.failure = nil
-        }
+        self.failure = nil
     }
 
     mutating func receive(_ error: ArchiveError, at now: Timestamp) {
         self.failures += 1
-        guard error.isConflict else { return self.fail(error.message, isOfRetention: false, at: now) }
+        guard error.isConflict else {
+            self.failure = Failure(message: error.message, since: self.failure?.since ?? now)
+            return
+        }
         // A controller that led before may have been the last to write: what is here is made to follow that.
         let isRepeated = self.conflict.map { now - $0.last < Self.conflictMemory } ?? false
         self.conflict = (error.message, now, isRepeated)
-    }
-
-    private mutating func fail(_ message: String, isOfRetention: Bool, at now: Timestamp) {
-        let since = self.failure.flatMap { $0.isOfRetention == isOfRetention ? $0.since : nil } ?? now
-        self.failure = Failure(message: message, since: since, isOfRetention: isOfRetention)
     }
 
     // MARK: What is told
@@ -94,9 +82,7 @@ struct SentArchiveState: Sendable {
             seen.openedAt = sent.openedAt
             seen.position = sent.position
             seen.completeUntil = self.completeUntil
-            seen.proof = self.proof
             seen.lacksSince = self.waiting.since(after: sent.position.index)
-            seen.loss = self.loss.map { LostLog(message: $0.message, foundAt: $0.foundAt) }
         } else {
             // What the bucket has is not known yet: what was told of it before still holds.
             let nowhere = LogPosition(index: 0, term: 0)
@@ -140,10 +126,6 @@ struct SentArchiveState: Sendable {
             return "\(conflict.message). Only one cluster may: give the other its own bucket or prefix"
         }
         guard let failure else { return nil }
-        if failure.isOfRetention {
-            guard now - failure.since >= Self.timeout else { return nil }
-            return "\(failure.message). The WAL is still archived, but old segments are not removed"
-        }
         guard local != nil else {
             return "\(failure.message). Archiving starts once \(self.bucket) responds, since it may hold the start of "
                 + "the archive"

@@ -59,7 +59,12 @@ extension ArchiveDirectory {
     /// Nothing is removed while any segment or manifest is missing, or one of those to be removed does not match its manifest.
     /// - Returns: Whether any was removed.
     @discardableResult
-    public func prune(through index: UInt64) throws(BackupError) -> Bool {
+    public func prune(through index: UInt64) throws(BackupError) -> Bool { try self.prune(through: index) { true } }
+
+    /// - Parameter mayRemove: Asked before the new start is recorded, and again before files are deleted. A reader that begins
+    ///   after the second question sees the new start.
+    @discardableResult
+    func prune(through index: UInt64, mayRemove: () -> Bool) throws(BackupError) -> Bool {
         // Whoever has changed it since then has seen something else: that one removes.
         let start = try self.files.stat(self.folder + Self.startName)
         let catalog = try self.catalog(.through(index))
@@ -67,6 +72,7 @@ extension ArchiveDirectory {
         var first = catalog.first
         let count = try self.removable(catalog, through: index)
         if count > 0 {
+            guard mayRemove() else { return false }
             let kept = catalog.closed[count]
             let bytes = ArchiveStart(first: kept.name, after: kept.after, previous: kept.previous).encoded()
             do throws(BackupError) {
@@ -88,8 +94,9 @@ extension ArchiveDirectory {
             let file = self.folder + name
             files += name.hasSuffix(Self.piecesSuffix) ? try self.files.list("\(file)/").map(\.name) : [file]
         }
+        guard !files.isEmpty, mayRemove() else { return false }
         try self.files.removeInAnyOrder(files)
-        return !leftovers.isEmpty
+        return true
     }
 
     /// How many of the closed segments may go: none whose pieces are to stay for now. A request to write one that is late

@@ -80,9 +80,6 @@ public final class PiecedFiles: BackupFiles {
         return Self.sorted(more, among: entries)
     }
 
-    /// The same without the files that are there only in pieces. No piece is read for it.
-    public func wholeEntries(_ folder: String) throws(BackupError) -> [BackupFile] { try self.files.entries(folder) }
-
     public func stat(_ name: String) throws(BackupError) -> BackupFile? {
         if let file = try self.files.stat(name) { return file }
         guard let segment = Self.segment(of: name) else { return nil }

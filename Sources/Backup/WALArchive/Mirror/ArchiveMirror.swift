@@ -18,9 +18,10 @@ public final class ArchiveMirror {
         public var pieceBytes = 4 << 20
         /// How often the time is sent while no entry follows.
         public var quiet: Duration = .seconds(60)
-        /// How long the pieces of a closed segment stay. No request can be so late that it takes a number that became free.
+        /// How long the pieces of a closed segment stay at least. No request can be so late that it takes a number that
+        /// became free.
         public var removesPiecesAfter: Duration = .seconds(3600)
-        /// How often it is looked whether the closed segments are still there. That costs a few requests.
+        /// How often it is looked whether the closed segments are still there. That costs a listing of the archive.
         public var checks: Duration = .seconds(3600)
         /// How the records of segments are stored. Time marks and manifests are always plain.
         public var encoding = Encoding.plain
@@ -84,15 +85,11 @@ public final class ArchiveMirror {
     private var sent: Sent?
     /// Since when an entry waits.
     private var waitsSince: Timestamp?
-    /// What the bucket's archives were last reduced to, and whether segments that had to stay then may go now.
-    private var retained: KeptSnapshots?
-    private var mayRemoveMore = false
-    private var proof: TimeMark?
-    /// When the closed segments were last looked for.
-    private var checkedAt: Timestamp?
+    /// For ``send(_:isLast:now:)`` and ``retain(_:)``.
+    private lazy var housekeeper = self.makeHousekeeper()
+
     /// What was last found to be gone from the archive that is written.
-    public private(set) var loss: Loss?
-    private var news: [String] = []
+    public var loss: Loss? { self.housekeeper.findings?.loss }
 
     /// - Parameters:
     ///   - spool: The directory that holds the cluster's archives on this machine.
@@ -111,23 +108,59 @@ public final class ArchiveMirror {
     /// The archives in the bucket.
     var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk).readingPieces }
 
-    // MARK: Sending
+    private func makeHousekeeper() -> ArchiveHousekeeper {
+        ArchiveHousekeeper(
+            .init(spool: self.spool, files: self.files, settings: self.settings), cluster: self.cluster, disk: self.disk)
+    }
 
-    /// Sends what is due, closed segments first, oldest first. Returns at once where nothing is. Where much waits, a call sends
-    /// a part of it.
+    // MARK: Uploading and housekeeping on one thread
+
+    /// Uploads what is due, and then does the periodic check of the bucket if that is due. ``LogArchives`` runs the two on
+    /// separate threads instead.
     /// - Parameter isLast: Whether what is not due yet is sent too.
     /// - Returns: What the bucket has now; nil before all is there that was there when it was first asked.
     /// - Throws: An error that ``ArchiveError/isConflict`` where the bucket has something that the spool has not; see
     ///   ``prepare(_:now:)``.
     public func send(_ spooled: Spooled, isLast: Bool = false, now: Timestamp) throws(ArchiveError) -> Sent? {
+        guard var sent = try self.upload(spooled, isLast: isLast, now: now), let end else { return nil }
+        // The entries have arrived, and the next call checks again.
+        try? self.housekeeper.check(end, kept: self.housekeeper.retained, now: now)
+        if let start = self.housekeeper.findings?.start, start.index > sent.base.index { sent.base = start }
+        return sent
+    }
+
+    /// Removes from the bucket what no kept snapshot needs, as ``LogArchiver/retain(_:)`` does from a directory.
+    /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
+    ///   nil while that is not known.
+    public func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
+        guard let end else { return nil }
+        try self.housekeeper.retain(kept, end)
+        return self.housekeeper.findings?.mark
+    }
+
+    /// What a person may want to know of the calls since this was asked last: sentences without their full stops.
+    public func takeNews() -> [String] {
+        let archives = self.archives.sorted { $0.key.name < $1.key.name }
+        return archives.flatMap { ArchiveHousekeeper.news(of: $0.value) } + self.housekeeper.takeNews()
+    }
+
+    // MARK: Uploading
+
+    /// How far the archive that is written has come in the bucket; nil while that is not known.
+    var end: ArchiveEnd? {
+        guard let live, let sent else { return nil }
+        return ArchiveEnd(location: live, index: sent.position.index, closed: self.archives[live]?.closed)
+    }
+
+    /// Sends what is due, closed segments first, oldest first. Returns at once where nothing is. Where much waits, a call sends
+    /// a part of it. It reads only the end of an archive. For the parameters and the result, see
+    /// ``send(_:isLast:now:)``.
+    func upload(_ spooled: Spooled, isLast: Bool, now: Timestamp) throws(ArchiveError) -> Sent? {
         try ArchiveError.wrapping {
             if self.live != spooled.location {
                 self.live = spooled.location
                 self.sent = nil
                 self.waitsSince = nil
-                self.retained = nil
-                self.checkedAt = nil
-                self.loss = nil
                 self.whole.remove(spooled.location)
             }
             var budget = Self.budget
@@ -137,49 +170,7 @@ public final class ArchiveMirror {
                 try self.send(spooled, to: archive, &budget, now)
             }
             try self.sendOthers(&budget, now)
-            for (_, archive) in self.archives.sorted(by: { $0.key.name < $1.key.name }) where archive.removeSpentPieces(now) {
-                self.mayRemoveMore = true
-            }
-            self.check(archive, now)
             return self.sent
-        }
-    }
-
-    /// What a person may want to know of the calls since this was asked last: sentences without their full stops.
-    public func takeNews() -> [String] {
-        defer { self.news = [] }
-        return self.news
-    }
-
-    /// Looks now and then whether the bucket still has the closed segments.
-    private func check(_ archive: SentArchive, _ now: Timestamp) {
-        let remedy = "exempt it from lifecycle rules that delete objects or move them to cold storage"
-        defer {
-            if !archive.sentAgain.isEmpty {
-                let names = archive.sentAgain.joined(separator: ", ")
-                self.news.append("\(archive.uri("")) had lost \(names), which was uploaded again; \(remedy)")
-                archive.sentAgain = []
-            }
-        }
-        let isDue = self.checkedAt.map { isOver(self.settings.checks, since: $0, now) } ?? true
-        guard isDue, archive.closed != nil else { return }
-        let found: SentArchive.Check
-        do {
-            found = try archive.check(needed: self.retained?.oldest[archive.location.clusterID] ?? 0)
-        } catch {
-            // What is new arrives all the same. This is tried again in a minute.
-            self.checkedAt = now - self.settings.checks + min(self.settings.checks, .seconds(60))
-            return
-        }
-        self.checkedAt = now
-        guard found.lost > 0, let next = found.next else { return }
-        let message =
-            "\(archive.uri("")) has lost the WAL up to entry \(next.after.index) or parts of it (\(found.lost) "
-            + "closed segments), which this host no longer has either; \(remedy)"
-        if self.loss?.message != message { self.loss = Loss(message: message, foundAt: now) }
-        if let sent, sent.base.index < next.after.index {
-            self.sent?.base = next.after
-            self.sent?.openedAt = next.openedAt
         }
     }
 
@@ -274,7 +265,6 @@ public final class ArchiveMirror {
                 isConflict: true)
         }
         self.archives[location] = archive
-        self.mayRemoveMore = true
         return archive
     }
 
@@ -293,36 +283,10 @@ public final class ArchiveMirror {
         self.live = nil
         self.sent = nil
         self.waitsSince = nil
-        self.retained = nil
-        self.checkedAt = nil
-        self.loss = nil
+        self.housekeeper = self.makeHousekeeper()
     }
 
-    // MARK: Removing
-
-    /// Removes from the bucket what no kept snapshot needs, as ``LogArchiver/retain(_:)`` does from a directory.
-    /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
-    ///   nil while that is not known.
-    public func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
-        guard let live, let sent, let archive = self.archives[live] else { return nil }
-        return try ArchiveError.wrapping {
-            let needed = kept.oldest[live.clusterID] ?? 0
-            let hasMore = self.mayRemoveMore && archive.first.map { $0.last.index <= needed } ?? false
-            if self.retained != kept || hasMore {
-                try Retirement(root: self.bucket, cluster: self.cluster).run(kept, live: live)
-                try archive.lookAtStart()
-                if self.retained != kept { self.proof = nil }
-                self.retained = kept
-                self.mayRemoveMore = false
-            }
-            // Before the entry is there, nothing can prove it.
-            guard let index = kept.oldest[live.clusterID], index <= sent.position.index else { return nil }
-            if self.proof == nil {
-                self.proof = try self.bucket.directory(live).proof(of: index).map { TimeMark(index: index, time: $0.time) }
-            }
-            return self.proof
-        }
-    }
+    // MARK: Pruning the spool
 
     /// Up to which entry of which archive the spool may be pruned; nil while there is nothing to prune. All entries
     /// (`UInt64.max`) of one that nobody writes any more.
@@ -334,7 +298,8 @@ public final class ArchiveMirror {
     }
 }
 
-private func isOver(_ duration: Duration, since time: Timestamp, _ now: Timestamp) -> Bool {
+/// Whether a duration has passed since a time.
+func isOver(_ duration: Duration, since time: Timestamp, _ now: Timestamp) -> Bool {
     // A clock that was set back must not hold anything up.
     now - time >= duration || now < time
 }

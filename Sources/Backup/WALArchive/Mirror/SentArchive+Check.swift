@@ -11,12 +11,13 @@ extension SentArchive {
     }
 
     /// Looks by their names whether the closed segments are still there. Sends again what this machine has. What is gone for
-    /// good cuts the archive in two: from then on ``first`` is where the newer part begins.
-    /// - Parameter needed: The last entry of the oldest snapshot that is kept; 0 where that is not known.
-    func check(needed: UInt64) throws -> Check {
-        guard let closed else { return Check() }
+    /// good cuts the archive in two.
+    /// - Parameters:
+    ///   - files: A listing of the archive, made after `closed` was uploaded.
+    ///   - needed: The last entry of the oldest snapshot that is kept; 0 where that is not known.
+    func check(_ files: [BackupFile], through closed: ArchivedSegment, needed: UInt64) throws -> Check {
+        var names = Set(files.map { String($0.name.dropFirst(self.folder.count)) })
         // Whoever removes old segments writes first where the archive begins then: so that is read after the names.
-        var names = Set(try self.files.wholeEntries(self.folder).map { String($0.name.dropFirst(self.folder.count)) })
         let start = try self.files.stat(self.folder + ArchivedSegment.startName)
         let oldest = start == nil ? "" : try self.firstName()
         var check = Check()
@@ -32,7 +33,6 @@ extension SentArchive {
         }
         guard let next else { return check }
         let segment = try self.segment("\(next)")
-        self.first = segment
         check.next = segment
         // What is left before it stays for as long as a snapshot may lead on from there.
         let isFirst = !names.contains { $0 >= oldest && $0 < segment.name && SegmentName($0) != nil }

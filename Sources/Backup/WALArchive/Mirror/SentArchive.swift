@@ -18,8 +18,8 @@ final class SentArchive {
     /// `archive/CLUSTERID-BASE/`
     let folder: String
 
-    /// The first closed segment from which on nothing is missing, and the newest one with the hash of its manifest.
-    var first: ArchivedSegment?
+    /// The first closed segment when the bucket was looked at, and the newest one with the hash of its manifest.
+    private(set) var first: ArchivedSegment?
     private(set) var closed: ArchivedSegment?
     private(set) var head = ""
     /// The segment that the next piece is of; empty before the first of all.
@@ -33,8 +33,6 @@ final class SentArchive {
     private var isClosing = false
     /// When the bucket last took a piece, or was looked at.
     private(set) var usedAt: Timestamp
-    /// Pieces of closed segments, and since when they have been of no use.
-    private var spent: [(names: [String], since: Timestamp)] = []
     /// Closed segments that had gone, and were sent again.
     var sentAgain: [String] = []
 
@@ -48,10 +46,10 @@ final class SentArchive {
         self.settings = settings
         self.writer = writer
         self.usedAt = now
-        self.folder = "\(SentArchive.root)/\(location.name)/"
+        self.folder = Self.folder(of: location)
     }
 
-    static let root = "archive"
+    static func folder(of location: ArchiveLocation) -> String { "\(SnapshotDirectory.archiveName)\(location.name)/" }
 
     func uri(_ name: String) -> String { "\(self.files.uri)/\(self.folder)\(name)" }
 
@@ -76,9 +74,9 @@ final class SentArchive {
 
     /// Learns what the bucket has, and finishes the closing of a segment that another writer began.
     func look(_ now: Timestamp) throws -> Found {
-        let all = try self.files.list(self.folder)
-        let names = all.map { String($0.name.dropFirst(self.folder.count)) }
-        let manifests = names.filter { ArchivedSegment.segment(ofManifest: $0) != nil }.sorted()
+        let firstPage = try self.list(after: "", firstPageOnly: true)
+        let names = try self.listEnd(after: firstPage)
+        let manifests = names.filter { ArchivedSegment.segment(ofManifest: $0) != nil }
         var found = Found()
         if let last = manifests.last {
             found.manifest = try self.read(last)
@@ -87,16 +85,15 @@ final class SentArchive {
             found.isClosedEncoded = names.contains(closed.name + ArchiveDirectory.storedSuffix)
             // Those that the archive began with may have gone; see `check`.
             let start = names.contains(ArchivedSegment.startName) ? try self.firstName() : ""
-            let first = manifests.first { $0 >= start }.flatMap { ArchivedSegment.segment(ofManifest: $0) }
-            self.first = try self.segment(first ?? closed.name)
+            self.first = try self.segment(try self.firstClosed(from: start, firstPage) ?? closed.name)
         }
         let marker = "\(ArchivePiece.folderSuffix)/"
-        var pieces: [String: [BackupFile]] = [:]
-        for (name, file) in zip(names, all) {
+        var pieces: Set<String> = []
+        for name in names {
             guard let slash = name.firstIndex(of: "/"), name[...slash].hasSuffix(marker) else { continue }
-            pieces[String(name[...slash].dropLast(marker.count)), default: []].append(file)
+            pieces.insert(String(name[...slash].dropLast(marker.count)))
         }
-        for segment in pieces.keys.sorted() where segment > self.closed?.name ?? "" {
+        for segment in pieces.sorted() where segment > self.closed?.name ?? "" {
             guard let open = try self.files.pieces(of: self.folder + segment) else { continue }
             let isNext = try self.closed == nil ? self.spool.first() ?? segment >= segment : segment == self.segment
             guard isNext else {
@@ -115,17 +112,9 @@ final class SentArchive {
             try self.finish(log, open.times, open.manifest, now)
             found.manifest = open.manifest
             found.isClosedEncoded = !self.settings.encoding.isPlain
-            pieces[segment] = nil
         }
-        found.wholeOpen = names.first { SegmentName($0) != nil && $0 > self.closed?.name ?? "" && pieces[$0] == nil }
+        found.wholeOpen = names.first { SegmentName($0) != nil && $0 > self.closed?.name ?? "" && !pieces.contains($0) }
         self.usedAt = now
-        // How old they are is known by the store's own clock, of which the newest file tells the least.
-        let newest = all.map(\.modified).max() ?? now
-        for (segment, files) in pieces where segment <= self.closed?.name ?? "" {
-            let manifest = all.first { $0.name == self.folder + ArchivedSegment.manifestName(of: segment) }
-            let since = (manifest.map { [$0] } ?? files).map(\.modified).max() ?? newest
-            self.spent.append((files.map(\.name), now - (newest - since)))
-        }
         return found
     }
 
@@ -134,14 +123,6 @@ final class SentArchive {
         guard open.isEncoded else { return open.log }
         guard try self.spool.read(ArchivedSegment.manifestName(of: self.segment)) == open.manifest else { return nil }
         return try self.spool.read(self.segment, 0..<Int64(open.logSize))
-    }
-
-    /// Reads again where the archive begins: old segments may have been removed.
-    func lookAtStart() throws {
-        guard let first, try self.files.stat(self.folder + ArchivedSegment.startName) != nil else { return }
-        let name = try self.firstName()
-        // Between the two something may be missing.
-        if name > first.name { self.first = try self.segment(name) }
     }
 
     func firstName() throws -> String {
@@ -277,8 +258,6 @@ final class SentArchive {
         if !times.isEmpty { try self.place(ArchivedSegment.timesName(of: self.segment), times) }
         if self.closed == nil, !closed.previous.isEmpty { try self.place(ArchivedSegment.startName, closed.start) }
         try self.place(manifestName, manifest)
-        let pieces = (0..<self.next).map { self.folder + ArchivePiece.name(self.segment, $0) }
-        self.spent.append((pieces, now))
         if self.first == nil { self.first = closed }
         self.follow(closed, manifest)
         self.usedAt = now
@@ -345,23 +324,6 @@ final class SentArchive {
             let times = try self.spool.disk.stat("\(self.spool.path)/\(ArchivedSegment.timesName(of: name))")?.size ?? 0
             try self.send(name, log: segment.sizeBytes, times: times, manifest: manifest, now)
             budget -= segment.sizeBytes
-        }
-        return true
-    }
-
-    /// Removes the pieces that nobody has needed for long enough.
-    /// - Returns: Whether there were any. A segment stays for as long as its pieces.
-    @discardableResult
-    func removeSpentPieces(_ now: Timestamp) -> Bool {
-        let (due, later) = (
-            self.spent.filter { now - $0.since >= self.settings.removesPiecesAfter },
-            self.spent.filter { now - $0.since < self.settings.removesPiecesAfter }
-        )
-        guard !due.isEmpty else { return false }
-        self.spent = later
-        for pieces in due {
-            // Where the store does not let them go, they cost some room, and are tried again after the same time.
-            do throws(BackupError) { try self.files.remove(pieces.names) } catch { self.spent.append((pieces.names, now)) }
         }
         return true
     }

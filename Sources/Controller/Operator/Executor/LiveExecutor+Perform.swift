@@ -77,9 +77,13 @@ extension LiveExecutor {
         case .proveSnapshot(let manifest, let level, _):
             return .verified(try await self.verify(manifest, level, places))
         case .resolveTarget(let question):
-            return .resolved(try await self.resolve(question, places, report))
+            return try await self.holdingBackups(of: places, and: question.from) {
+                .resolved(try await self.resolve(question, places, report))
+            }
         case .restore(let member, let uri, let options):
-            try await self.restore(member, uri, options, places, report)
+            try await self.holdingBackups(of: places, and: options.from) {
+                try await self.restore(member, uri, options, places, report)
+            }
         case .makeAuthority, .changeAuthority, .removeAuthority, .issueCertificates, .enableAuthentication, .changeRootPassword:
             preconditionFailure("\(action.name) was carried out before")
         case .deleteData:
@@ -100,6 +104,15 @@ extension LiveExecutor {
             try await self.call(action)
         }
         return .done
+    }
+
+    /// Suspends retention in a cluster's backup store while `work` reads it.
+    /// - Parameter source: The URI or path of a source that was named, which may be in another cluster's store.
+    func holdingBackups<Value>(
+        of places: ClusterPaths, and source: String?, _ work: () async throws -> Value
+    ) async rethrows -> Value {
+        let named = source.flatMap { try? SnapshotLocation.parse($0).path }
+        return try await self.archives.holds.holding([places.backups.path] + [named].compactMap(\.self), work)
     }
 
     /// Pods take seconds to come up: they do so side by side, each to its end.

@@ -143,7 +143,9 @@ extension LiveExecutor {
             observed.authorities = nil
             observed.authorityFailure = unsynchronized
         }
-        let place = ClusterPaths(cluster).cluster
+        let paths = ClusterPaths(cluster)
+        let place = paths.cluster
+        observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
         observed.metrics = self.metrics.look(at: observed.processes, of: place) { self.credentials[$0] }
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.

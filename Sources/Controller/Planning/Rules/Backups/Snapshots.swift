@@ -228,7 +228,7 @@ extension DecisionBuilder {
                 isTransient: true)
         }
         guard self.input.observed.archives.isCurrent else { return nil }
-        guard !old.isEmpty else { return nil }
+        guard !old.isEmpty, !self.input.observed.isBackupStoreHeld else { return nil }
         return self.act(
             .removeSnapshots(old), why: "The retention policy keeps \(verdicts.count - old.count) other snapshots.",
             yielding: true)

@@ -1,0 +1,109 @@
+internal import Backups
+internal import Platform
+
+/// Runs the ``ArchiveHousekeeper`` of one cluster on a thread of its own, so that archiving and uploading never wait for it.
+actor HousekeepingWorker {
+    /// The result of one turn.
+    struct Report: Sendable {
+        var findings: ArchiveHousekeeper.Findings?
+        var failure: ArchiveError?
+        /// Messages for the log: sentences without their full stops.
+        var news: [String] = []
+    }
+
+    private let route: LogArchives.Source.Route
+    private let buckets: (any BackupStores)?
+    private let holds: BackupStoreHolds
+    private let disk: any Disk
+    private let thread: WorkerThread
+    private var housekeeper: ArchiveHousekeeper?
+
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
+
+    init(
+        _ route: LogArchives.Source.Route, in buckets: (any BackupStores)?, holds: BackupStoreHolds, disk: any Disk,
+        on thread: WorkerThread
+    ) {
+        self.route = route
+        self.buckets = buckets
+        self.holds = holds
+        self.disk = disk
+        self.thread = thread
+    }
+
+    /// Does what is due, and reports the result to the follower.
+    func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> Report {
+        guard let (end, kept) = await follower.housekeepingTask, !Task.isCancelled else { return Report() }
+        let report = self.run(end, kept, now: clock.now()) {
+            // A turn may take minutes. The archiver may have stopped by now, or begun another archive.
+            !Task.isCancelled && follower.isWriting(end.location) && !self.holds.isHeld(self.route.storePath)
+                && (try? self.route.requireDirectoryOwnership(on: self.disk)) != nil
+        }
+        await follower.receive(report, at: clock.now())
+        return report
+    }
+
+    private func run(_ end: ArchiveEnd, _ kept: KeptSnapshots?, now: Timestamp, mayRemove: () -> Bool) -> Report {
+        let housekeeper: ArchiveHousekeeper
+        do throws(ArchiveError) { housekeeper = try self.opened() } catch { return Report(failure: error) }
+        var report = Report()
+        // Neither step depends on the success of the other.
+        do throws(ArchiveError) {
+            try housekeeper.check(end, kept: self.holds.isHeld(self.route.storePath) ? nil : kept, now: now)
+        } catch {
+            report.failure = error
+        }
+        do throws(ArchiveError) {
+            if let kept { try housekeeper.retain(kept, end, mayRemove: mayRemove) }
+        } catch {
+            report.failure = error
+        }
+        report.findings = housekeeper.findings
+        if kept == nil { report.findings?.mark = nil }
+        report.news = housekeeper.takeNews()
+        return report
+    }
+
+    private func opened() throws(ArchiveError) -> ArchiveHousekeeper {
+        if let housekeeper { return housekeeper }
+        let local = ArchiveRoot(self.route.root, disk: self.disk)
+        let opened: ArchiveHousekeeper
+        if let bucket = self.route.bucket {
+            let mirror = ArchiveHousekeeper.Mirror(
+                spool: local, files: try self.route.files(of: bucket, in: self.buckets), settings: self.route.mirrorSettings)
+            opened = ArchiveHousekeeper(mirror, cluster: self.route.cluster, disk: self.disk)
+        } else {
+            opened = ArchiveHousekeeper(root: local, cluster: self.route.cluster, disk: self.disk)
+        }
+        self.housekeeper = opened
+        return opened
+    }
+}
+
+/// The results of housekeeping, as far as they belong in the cluster's status.
+struct HousekeepingState: Sendable {
+    /// How long a failure lasts before it is reported. No entry waits for housekeeping.
+    private static let failureThreshold: Duration = .seconds(60)
+
+    private var findings: ArchiveHousekeeper.Findings?
+    private var failure: (message: String, since: Timestamp)?
+
+    mutating func receive(_ report: HousekeepingWorker.Report, at now: Timestamp) {
+        self.findings = report.findings ?? self.findings
+        let since = self.failure?.since ?? now
+        self.failure = report.failure.map { ($0.message, since) }
+    }
+
+    /// - Parameter location: The archive that the observation is of.
+    func add(to observation: inout ArchiveObservation, of location: ArchiveLocation?, now: Timestamp) {
+        if let failure, observation.failure == nil, now - failure.since >= Self.failureThreshold {
+            observation.failure = "\(failure.message). The WAL is still archived, but old segments are not removed"
+        }
+        guard let findings, findings.location == location,
+            String(findings.location.clusterID, radix: 16) == observation.clusterID
+        else { return }
+        if let start = findings.start, start.index > observation.base.index { observation.base = start }
+        observation.proof = findings.mark
+        observation.loss = findings.loss.map { LostLog(message: $0.message, foundAt: $0.foundAt) }
+    }
+}

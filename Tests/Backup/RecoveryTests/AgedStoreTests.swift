@@ -1,0 +1,178 @@
+import Backups
+import EtcdWire
+import FakeBackupStore
+import Platform
+import Synchronization
+import Testing
+import WriteAheadLog
+
+@testable import Recovery
+@testable import WALArchive
+
+/// A bucket that lists 30 names in a page and deletes in batches, and counts its requests.
+private final class PagedBucket: BackupFiles, BulkOperations {
+    private static let pageSize = 30
+
+    let memory = MemoryFiles()
+    private let requests = Mutex(0)
+
+    var uri: String { self.memory.uri }
+
+    /// The number of requests that `work` makes.
+    func cost(of work: () throws -> Void) rethrows -> Int {
+        let before = self.requests.withLock { $0 }
+        try work()
+        return self.requests.withLock { $0 } - before
+    }
+
+    private func count(_ count: Int = 1) { self.requests.withLock { $0 += count } }
+
+    private func paged(_ files: [BackupFile]) -> [BackupFile] {
+        self.count(files.count / Self.pageSize + 1)
+        return files
+    }
+
+    func bulkList(_ prefix: String, after name: String, firstPageOnly: Bool) throws(BackupError) -> ListingPage {
+        let files = try self.memory.list(prefix).filter { $0.name > name }
+        guard firstPageOnly else { return ListingPage(files: self.paged(files), isLast: true) }
+        self.count()
+        return ListingPage(files: Array(files.prefix(Self.pageSize)), isLast: files.count <= Self.pageSize)
+    }
+
+    func bulkRemove(_ names: [String]) throws(BackupError) {
+        self.count((names.count + 999) / 1000)
+        try self.memory.remove(names)
+    }
+
+    func list(_ prefix: String) throws(BackupError) -> [BackupFile] { self.paged(try self.memory.list(prefix)) }
+    func entries(_ folder: String) throws(BackupError) -> [BackupFile] { self.paged(try self.memory.entries(folder)) }
+
+    func stat(_ name: String) throws(BackupError) -> BackupFile? {
+        self.count()
+        return try self.memory.stat(name)
+    }
+
+    func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        self.count()
+        return try self.memory.read(name, at: offset, count: count)
+    }
+
+    func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.read(file.name, at: offset, count: count)
+    }
+
+    func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+        self.count()
+        return try self.memory.put(name, bytes, if: condition)
+    }
+
+    func remove(_ names: [String]) throws(BackupError) {
+        self.count(names.count)
+        try self.memory.remove(names)
+    }
+
+    func upload(_ name: String) throws(BackupError) -> any BackupUpload { try self.memory.upload(name) }
+    func freeBytes() -> Int64? { nil }
+    func sweep() throws(BackupError) {}
+}
+
+/// An archive with one closed segment for each entry, in a directory and in a bucket.
+private final class AgedStore {
+    static let location = ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0)
+    static let folder = "archive/\(AgedStore.location.name)/"
+
+    let bucket = PagedBucket()
+    let disk = SimulatedDisk(seed: 1)
+    let archiver: LogArchiver
+    private(set) var now = Timestamp(seconds: 1_800_000_000)
+    private var log: SteadyLog
+    private var random = SeededRandom(seed: 1)
+
+    init(segments: Int) throws {
+        self.log = try SteadyLog("/member/wal", on: self.disk)
+        self.archiver = LogArchiver(root: "/store/archive", cluster: "orders", disk: self.disk)
+        _ = try self.archiver.round(following: self.log.path, now: self.now)
+        for _ in 0..<segments { try self.write(with: self.archiver) }
+        let directory = "/store/\(Self.folder.dropLast())"
+        // The last file is the open segment, which has no entries yet.
+        for name in try self.disk.list(directory).dropLast() {
+            try self.bucket.memory.put(Self.folder + name, try self.disk.contents(of: "\(directory)/\(name)"), if: .absent)
+        }
+    }
+
+    /// Commits an entry, which closes a segment.
+    func write(with archiver: LogArchiver) throws {
+        try self.log.write(1, using: &self.random)
+        self.now = self.now + .seconds(600)
+        _ = try archiver.round(following: self.log.path, now: self.now)
+    }
+
+    /// The files and the disk of a controller that has read nothing yet.
+    func connect() -> (files: PiecedFiles, disk: any Disk) {
+        let files = PiecedFiles(self.bucket)
+        return (files, BackupDisk(self.disk, stores: OnlyStore(only: files), scratch: "/scratch"))
+    }
+
+    /// Starts a controller that has no spool, and uploads one new entry.
+    func restartAndUpload() throws -> (mirror: ArchiveMirror, sent: ArchiveMirror.Sent?) {
+        let (files, disk) = self.connect()
+        let mirror = ArchiveMirror(spool: "/spool", files: files, cluster: "orders", disk: disk)
+        _ = try mirror.prepare(SteadyLog.clusterID, now: self.now)
+        let archiver = LogArchiver(root: "/spool", cluster: "orders", disk: self.disk)
+        try self.write(with: archiver)
+        return (mirror, try mirror.upload(try #require(archiver.spooled), isLast: false, now: self.now))
+    }
+}
+
+/// A listing of the 400 segments takes 41 requests here, about as many as that of 13,000 in S3.
+@Suite("The cost of working on an old archive")
+struct AgedStoreTests {
+    private static let segments = 400
+
+    @Test("The first upload after a restart without a spool needs only the end of the archive")
+    func firstUpload() throws {
+        let store = try AgedStore(segments: Self.segments)
+        var sent: ArchiveMirror.Sent?
+        let requests = try store.bucket.cost { sent = try store.restartAndUpload().sent }
+        #expect(sent?.base.index == 0 && sent?.position.index == UInt64(Self.segments + 1))
+        #expect(requests <= 32)
+    }
+
+    @Test("The search for the end finds it whatever the length, and beyond lost segments", arguments: [9, 10, 11, 21, 64, 97])
+    func findsEnd(segments: Int) throws {
+        let store = try AgedStore(segments: segments)
+        let manifests = try store.bucket.memory.list(AgedStore.folder).map(\.name).filter { $0.hasSuffix(".manifest.json") }
+        for manifest in manifests.dropFirst(12).dropLast(2) {
+            try store.bucket.memory.remove(try store.bucket.memory.list(String(manifest.dropLast(14))).map(\.name))
+        }
+        #expect(try store.restartAndUpload().sent?.position.index == UInt64(segments + 1))
+    }
+
+    @Test("Retention costs listings, and one request for each segment that it removes")
+    func retention() throws {
+        let store = try AgedStore(segments: Self.segments)
+        let mirror = try store.restartAndUpload().mirror
+        var mark: TimeMark?
+        let requests = try store.bucket.cost {
+            mark = try mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
+        }
+        #expect(try store.bucket.memory.list(AgedStore.folder).first?.name.hasSuffix("000000001f.wal") == true)
+        #expect(mark?.index == 30 && requests <= 2 * 41 + 30 + 15)
+    }
+
+    @Test("Closing a segment neither lists the archive nor reads a manifest")
+    func closing() throws {
+        let store = try AgedStore(segments: 5)
+        store.archiver.close()
+        var paths: [String] = []
+        let archiver = LogArchiver(
+            root: "/store/archive", cluster: "orders", disk: ObservedDisk(store.disk) { paths.append($0) })
+        try store.write(with: archiver)
+        #expect(paths.count { $0.hasSuffix(".manifest.json") } == 2, "resuming reads the first and the last")
+        paths = []
+        try store.write(with: archiver)
+        #expect(paths.filter { $0.hasPrefix("/store") && !$0.hasSuffix(".wal") } == [])
+        let catalog = try ArchiveRoot("/store/archive", disk: store.disk).directory(AgedStore.location).catalog()
+        #expect(catalog.closed.count == 6 && catalog.damaged == [:])
+    }
+}
