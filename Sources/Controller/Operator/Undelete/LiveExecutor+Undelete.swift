@@ -15,7 +15,7 @@ extension LiveExecutor: KeyUndeleter {
         AsyncStream { stream in
             let work = UndeleteWork(executor: self, order: order, cluster: cluster) { stream.yield($0) }
             let task = Task {
-                await work.run()
+                await self.holdingBackups(of: ClusterPaths(cluster), and: order.from) { await work.run() }
                 stream.finish()
             }
             stream.onTermination = { _ in task.cancel() }
