@@ -95,14 +95,29 @@ extension Alert {
         "Fragmented": Self.unless("AlarmsActive|LargeDatabase"),
     ]
 
+    /// A series for each cluster with a WAL archive whose lag is above its limit, or is unknown.
+    /// - Parameter lag: The query for the lag.
+    private static func archiveBehind(_ lag: String) -> String {
+        let limit = "max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds)"
+        return "(\(limit) unless on (namespace, cluster) (min by (namespace, cluster) (\(lag)) <= \(limit)))"
+    }
+
     private static let ofBackups: [Alert] = [
+        Alert(
+            "EtcdArchiveBehind",
+            Self.archiveBehind("quorate_backup_archive_lag_seconds") + Self.whileQuorate
+                + Self.unless("AuthenticationRequired"),
+            minutes: 5, .critical, "Recent writes are not known to be in the backup store, and could not be restored from it.",
+            advice: "Check whether the backup store is reachable, full or slow.", part: "BackupReady"),
         // Where none are wanted the condition is False too.
         Alert(
             "EtcdBackupFailed",
             "(\(Self.holds("BackupReady", "unknown")) or \(Self.holds("BackupReady", "false")) and on (namespace, cluster) "
                 + "(quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0))" + Self.whileQuorate
                 + Self.unless("AuthenticationRequired")
-                + " unless on (namespace, cluster) (\(Self.holds("BackupVerified", "false")))",
+                + " unless on (namespace, cluster) (\(Self.holds("BackupVerified", "false")))"
+                + " unless on (namespace, cluster) "
+                + Self.archiveBehind("min_over_time(quorate_backup_archive_lag_seconds[6m])"),
             minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
             advice: "Fix the backup store, then take a snapshot.", part: "BackupReady"),
         Alert(

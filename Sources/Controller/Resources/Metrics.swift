@@ -62,6 +62,11 @@ extension Metric {
     public static let recoveryWindowStart = Metric(
         "quorate_backup_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
         "The start of the recovery window: when the oldest intact snapshot was taken.")
+    package static let archiveLag = Metric(
+        "quorate_backup_archive_lag_seconds", .gauge, labels: Self.cluster,
+        "Age of the oldest committed write that is not known to be in the backup store. Absent while that is unknown.")
+    package static let archiveMaxLag = Metric(
+        "quorate_backup_archive_max_lag_seconds", .gauge, labels: Self.cluster, "The WAL archive's maxLag in the spec.")
     public static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     public static let backupFailures = Metric(
@@ -147,6 +152,11 @@ extension EtcdCluster {
             return milliseconds.map { [cluster.sample(Double($0) / 1000)] } ?? []
         },
         MetricRow(.recoveryWindowStart) { $0.sample(at: $0.status.backup.oldestSnapshot) },
+        MetricRow(.archiveLag) { cluster in cluster.status.backup.archiveLag.map { [cluster.sample(Double($0.seconds))] } ?? []
+        },
+        MetricRow(.archiveMaxLag) { cluster in
+            cluster.spec.backup?.archive.map { [cluster.sample($0.maxLag / .seconds(1))] } ?? []
+        },
         MetricRow(.damagedBackups) { cluster in
             cluster.status.backup.verification.map { verification in
                 [cluster.sample(Double(verification.proofs.count { $0.result == .damaged }))]

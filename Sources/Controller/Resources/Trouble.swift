@@ -215,7 +215,16 @@ private struct Alarm: Sendable {
 
     private static let ofBackups: [Alarm] = [
         Alarm(
-            "BackupReady", .unknown, "Backups cannot be read", when: { cluster, _ in cluster.spec.backup != nil },
+            "BackupReady", .unknown, reasons: ["ArchiveLagUnknown"], "WAL archive lag unknown",
+            when: { cluster, _ in
+                !cluster.isChanging && cluster.status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
+            },
+            // A controller that has just started needs a moment to find the end of the archive.
+            from: { _, condition in condition.lastTransitionTime + .seconds(15) },
+            remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
+        Alarm(
+            "BackupReady", .unknown, "Backups cannot be read",
+            when: { cluster, condition in cluster.spec.backup != nil && condition.reason != "ArchiveLagUnknown" },
             remedy: { name, condition in
                 switch condition.reason {
                 case "StoreUnavailable":

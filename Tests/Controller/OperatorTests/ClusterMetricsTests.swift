@@ -50,6 +50,9 @@ struct ClusterMetricsTests {
             uri: secret, sizeBytes: 1, sha256: secret, revision: 1, raftIndex: 1, raftTerm: 1, clusterID: secret,
             takenAt: Timestamp(seconds: 400), member: secret)
         cluster.status.backup.lastVerified = Timestamp(seconds: 500)
+        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup?.archive = ArchiveSpec()
+        cluster.status.backup.archiveLag = ArchiveLag(revisions: 40, seconds: 7)
         cluster.status.backup.oldestSnapshot = Timestamp(seconds: 300)
         cluster.status.backup.verification = VerificationStatus()
         cluster.status.backup.verification?.proofs = [
@@ -89,6 +92,7 @@ struct ClusterMetricsTests {
             "quorate_backup_last_verified_timestamp_seconds\(labels) 500",
             "quorate_backup_restore_duration_seconds\(labels) 2.5",
             "quorate_backup_recovery_window_start_timestamp_seconds\(labels) 300",
+            "quorate_backup_archive_lag_seconds\(labels) 7", "quorate_backup_archive_max_lag_seconds\(labels) 5",
             "quorate_backup_failures_total\(labels) 2", "quorate_cluster_certificate_expiry_timestamp_seconds\(labels) 900",
             #"quorate_member_database_size_bytes{cluster="orders",namespace="default",member="orders-1"} 4096"#,
         ] { #expect(self.lines.contains(line), "\(line)") }

@@ -401,6 +401,11 @@ struct DecideTests {
         // A controller that was just started has not looked yet: it does not go on telling what another saw.
         let unreachable = decide(play.input).status.backup
         #expect(unreachable.archiveLag == nil && unreachable.recoveryWindow == whole.recoveryWindow)
+        // An unknown lag is not healthy, also while the archive is only on this host.
+        for decision in [decide(play.input), turn(base: 0, position: 0) { $0.clusterID = "" }] {
+            let condition = decision.status.conditions.first { $0.type == "BackupReady" }
+            #expect(condition?.status == .unknown && condition?.reason == "ArchiveLagUnknown")
+        }
         // It begins in the midst of the log, and no snapshot is there from which it could go on.
         #expect(turn(base: commit + 1, position: commit + 1).status.backup.recoveryWindow == nil)
 

@@ -191,6 +191,23 @@ struct SentArchiveTests {
         #expect(after.failure == nil && after.position.index == 9 && after.lacksSince == nil)
     }
 
+    @Test("Entries that were committed while the archiver did not run are as old as that interruption")
+    func lagAfterInterruption() async throws {
+        let machine = try Machine(OneBucket())
+        try machine.write(through: 3)
+        await machine.begin()
+        let since = machine.clock.now()
+        try machine.write(through: 9)
+        machine.clock.advance(by: .seconds(120))
+        let seen = try #require(await machine.look())
+        #expect(seen.position.index == 3 && seen.lacksSince == since)
+        await machine.send()
+        machine.clock.advance(by: .seconds(3))
+        await machine.look()
+        await machine.send()
+        #expect(await machine.look()?.lacksSince == nil)
+    }
+
     @Test("Before the end all is sent, due or not, with what the member wrote meanwhile")
     func finishing() async throws {
         let bucket = OneBucket()

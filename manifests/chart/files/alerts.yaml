@@ -170,8 +170,17 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data differs from the others' at the same revision."
       description: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member is correct: quorate restore shows what can be restored. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#memberdiffers"
+  - alert: EtcdArchiveBehind
+    expr: "(max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless on (namespace, cluster) (min by (namespace, cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds))) unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1)"
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Recent writes are not known to be in the backup store, and could not be restored from it."
+      description: "Check whether the backup store is reachable, full or slow. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#backupready"
   - alert: EtcdBackupFailed
-    expr: "(max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='unknown'}) == 1 or max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='false'}) == 1 and on (namespace, cluster) (quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0)) unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1)"
+    expr: "(max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='unknown'}) == 1 or max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='false'}) == 1 and on (namespace, cluster) (quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0)) unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless on (namespace, cluster) (min by (namespace, cluster) (min_over_time(quorate_backup_archive_lag_seconds[6m])) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds)))"
     for: 15m
     labels:
       severity: warning

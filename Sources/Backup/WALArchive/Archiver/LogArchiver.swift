@@ -54,6 +54,8 @@ public final class LogArchiver {
         public var entries: [RaftEntry]
         /// Why a new archive was begun, if the one before could not be continued.
         public var began: String?
+        /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
+        var caughtUpAt: Timestamp
     }
 
     private let root: String
@@ -168,10 +170,12 @@ public final class LogArchiver {
             self.close()
             throw error
         }
+        let caughtUpAt = archive.caughtUpAt
+        if archive.position.index >= self.entries.commit { archive.caughtUpAt = now }
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: self.entries.commit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began)
+            began: self.began, caughtUpAt: caughtUpAt)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while

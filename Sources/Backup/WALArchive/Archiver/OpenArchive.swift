@@ -11,6 +11,8 @@ final class OpenArchive {
     private(set) var base: LogPosition
     private(set) var position: LogPosition
     private(set) var completeUntil: Timestamp?
+    /// When it last had every committed entry of the member's log. Entries that it lacks may have been committed since then.
+    var caughtUpAt: Timestamp
     private var markedAt: Timestamp?
     /// When the last entry was first marked.
     private var quietSince: Timestamp?
@@ -47,6 +49,7 @@ final class OpenArchive {
         self.settings = settings
         self.base = LogPosition(index: base.index, term: base.term)
         (self.position, self.segmentBase, self.openedAt, self.beganAt) = (self.base, self.base, now, now)
+        self.caughtUpAt = now
     }
 
     init(
@@ -74,7 +77,9 @@ final class OpenArchive {
         self.position = LogPosition(index: last?.index ?? start.index, term: last?.term ?? start.term)
         let marks = try directory.times(of: "\(log.segment)")
         self.openedAt = marks.first?.time ?? now
-        self.markedAt = marks.last?.time ?? catalog.closed.last?.closedAt
+        let markedAt = marks.last?.time ?? catalog.closed.last?.closedAt
+        self.markedAt = markedAt
+        self.caughtUpAt = markedAt ?? now
         self.quietSince = marks.first { $0.index == marks.last?.index }?.time
         // What was proven before a restart stays so.
         self.completeUntil = TimeMark.completeUntil(marks, after: start.index)

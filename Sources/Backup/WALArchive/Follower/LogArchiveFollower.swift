@@ -83,7 +83,9 @@ actor LogArchiveFollower {
             let location = self.spooled?.location
             self.writing.withLock { $0 = location }
             if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
-            if let local { self.remote?.add(local, at: now) }
+            // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
+            let isLate = now - progress.caughtUpAt > max(self.source.maxLag, pause * 2)
+            if let local { self.remote?.add(local, at: isLate ? progress.caughtUpAt : now) }
             return progress.position.index < progress.commit ? .zero : pause
         } catch {
             self.writing.withLock { $0 = nil }

@@ -34,13 +34,14 @@ struct SentArchiveState: Sendable {
     // MARK: What happens
 
     /// The archive on this machine has grown, or is known to be complete until later.
-    mutating func add(_ local: ArchiveObservation, at now: Timestamp) {
+    /// - Parameter time: Since when its new entries count as waiting.
+    mutating func add(_ local: ArchiveObservation, at time: Timestamp) {
         // The entries of another cluster are counted anew.
         if local.clusterID != self.clusterID {
             self.clusterID = local.clusterID
             self.waiting = WaitingEntries()
         }
-        self.waiting.add(local.position.index, at: now)
+        self.waiting.add(local.position.index, at: time)
         // While the bucket has all that there is, what this machine knows of the time holds for it too.
         if self.isOf(local), self.sent?.position == local.position {
             self.completeUntil = [self.completeUntil, local.completeUntil].compactMap(\.self).max()
@@ -82,7 +83,7 @@ struct SentArchiveState: Sendable {
             seen.openedAt = sent.openedAt
             seen.position = sent.position
             seen.completeUntil = self.completeUntil
-            seen.lacksSince = self.waiting.since(after: sent.position.index)
+            seen.lacksSince = [self.waiting.since(after: sent.position.index), sent.backlogSince].compactMap(\.self).min()
         } else {
             // What the bucket has is not known yet: what was told of it before still holds.
             let nowhere = LogPosition(index: 0, term: 0)

@@ -39,6 +39,8 @@ public final class ArchiveMirror {
         /// All that was committed until then is in the bucket.
         public var completeUntil: Timestamp?
         public var clusterID: UInt64
+        /// While closed segments wait to be uploaded: when the first of them was opened. They may be an earlier controller's.
+        var backlogSince: Timestamp?
 
         public init(
             base: LogPosition, openedAt: Timestamp, position: LogPosition, completeUntil: Timestamp?, clusterID: UInt64
@@ -199,6 +201,7 @@ public final class ArchiveMirror {
             self.sent = Sent(
                 base: first.after, openedAt: first.openedAt, position: closed.last, completeUntil: self.sent?.completeUntil,
                 clusterID: spooled.location.clusterID)
+            self.sent?.backlogSince = closed.closedAt
         }
     }
 

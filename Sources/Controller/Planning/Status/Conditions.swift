@@ -167,6 +167,12 @@ struct Conditions {
                 "BackupReady", .false, "SnapshotOverdue",
                 "The snapshot scheduled for \(due) was not taken. The last one holds revision \(last.revision).")
         }
+        if self.builder.spec.backup?.archive != nil, self.status.backup.archiveLag == nil {
+            return self.make(
+                "BackupReady", .unknown, "ArchiveLagUnknown",
+                "It is not known whether the latest writes are in the backup store: the WAL archive has not started yet, or no "
+                    + "member responds.")
+        }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         return self.make("BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(end)")
     }

@@ -34,6 +34,17 @@ tests:
   - {series: "quorate_backup_damaged{namespace='shop',cluster='BackupDamaged'}", values: "1+0x30"}
   - {series: "quorate_backup_damaged{namespace='shop',cluster='OldBackupDamaged'}", values: "1+0x30"}
   - {series: "quorate_backup_damaged{namespace='shop',cluster='fine'}", values: "0+0x30"}
+  - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "5+0x30"}
+  - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "6+60x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='ArchiveBehind',type='BackupReady',status='false'}", values: "1+0x30"}
+  - {series: "quorate_backup_last_success_timestamp_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "9+0x30"}
+  - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='LagUnknown'}", values: "5+0x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='LagUnknown',type='BackupReady',status='unknown'}", values: "1+0x30"}
+  - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='fine'}", values: "5+0x30"}
+  - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='fine'}", values: "5+0x30"}
+  # A lag that comes and goes does not hide failing snapshots.
+  - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='BackupFailed'}", values: "5+0x30"}
+  - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='BackupFailed'}", values: "0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9"}
   # A store that cannot be read.
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Unreadable',type='BackupReady',status='unknown'}", values: "1+0x30"}
   # One trouble brings others about; it alone is told of.
@@ -106,6 +117,8 @@ tests:
     - {labels: "{alertname='EtcdMemberDiffers',namespace='shop',cluster='MemberDiffers'}", value: 1}
     - {labels: "{alertname='EtcdBackupFailed',namespace='shop',cluster='BackupFailed'}", value: 1}
     - {labels: "{alertname='EtcdBackupDamaged',namespace='shop',cluster='BackupDamaged'}", value: 1}
+    - {labels: "{alertname='EtcdArchiveBehind',namespace='shop',cluster='ArchiveBehind'}", value: 1}
+    - {labels: "{alertname='EtcdArchiveBehind',namespace='shop',cluster='LagUnknown'}", value: 1}
     - {labels: "{alertname='EtcdOldBackupDamaged',namespace='shop',cluster='OldBackupDamaged'}", value: 1}
     - {labels: "{alertname='EtcdBackupFailed',namespace='shop',cluster='Unreadable'}", value: 1}
     - {labels: "{alertname='EtcdQuorumLost',namespace='shop',cluster='NeverMade'}", value: 1}
