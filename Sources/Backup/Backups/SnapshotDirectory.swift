@@ -122,6 +122,7 @@ package struct SnapshotDirectory: Sendable {
     ) throws(BackupError) -> Catalog {
         var catalog = Catalog()
         catalog.manifests = Set(entries.compactMap { Self.name(in: $0.name, "", Self.manifestSuffix) })
+        let links = try self.links(of: catalog.manifests.filter { !$0.hasPrefix(".") }.sorted(), files, before)
         for entry in entries {
             catalog.newest = max(catalog.newest, entry.modified)
             if entry.name.hasPrefix(".") {
@@ -129,8 +130,8 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
             } else if entry.name == Self.chainName {
                 try self.readChain(entry, into: &catalog)
-            } else if let name = Self.name(in: entry.name, "", Self.manifestSuffix) {
-                try self.addManifest(name, files, before, to: &catalog)
+            } else if let name = Self.name(in: entry.name, "", Self.manifestSuffix), let link = links[name] {
+                try self.addManifest(name, link, files, to: &catalog)
             } else if let name = Self.name(in: entry.name, "", Self.snapshotSuffix) {
                 if !catalog.manifests.contains(name) { catalog.orphans[name] = entry }
             } else {
@@ -175,14 +176,33 @@ package struct SnapshotDirectory: Sendable {
         }
     }
 
+    /// The manifests of snapshots, or why each cannot be read. Only those that are new or changed are read.
+    private func links(
+        of names: [String], _ files: [String: BackupFile], _ before: KnownManifests.Directory
+    ) throws(BackupError) -> [String: Result<Link, BackupError>] {
+        var links: [String: Result<Link, BackupError>] = [:]
+        for name in names {
+            let (file, mark) = (Self.manifest(name), Self.owner(name))
+            let isSame = files[file]?.tag != "" && files[file] == before.files[file] && files[mark] == before.files[mark]
+            if isSame, let link = before.links[name] { links[name] = .success(link) }
+        }
+        let unknown = names.filter { links[$0] == nil }
+        let read = try ConcurrentReads.map(unknown, in: self.path) { name throws(BackupError) -> Result<Link, BackupError> in
+            do throws(BackupError) { return .success(try self.readLink(name, files)) } catch {
+                if error.isPassing { throw error }
+                return .failure(error)
+            }
+        }
+        return links.merging(zip(unknown, read)) { $1 }
+    }
+
     /// A damaged file is named, and the others are still listed.
     private func addManifest(
-        _ name: String, _ files: [String: BackupFile], _ before: KnownManifests.Directory, to catalog: inout Catalog
+        _ name: String, _ read: Result<Link, BackupError>, _ files: [String: BackupFile], to catalog: inout Catalog
     ) throws(BackupError) {
-        let (file, mark) = (Self.manifest(name), Self.owner(name))
-        let isSame = files[file]?.tag != "" && files[file] == before.files[file] && files[mark] == before.files[mark]
+        let file = Self.manifest(name)
         do throws(BackupError) {
-            let link = if isSame, let link = before.links[name] { link } else { try self.readLink(name, files) }
+            let link = try read.get()
             let manifest = link.manifest
             catalog.links[name] = link
             var snapshot = files[Self.snapshot(name)]

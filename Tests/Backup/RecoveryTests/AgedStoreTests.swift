@@ -160,6 +160,40 @@ struct AgedStoreTests {
         #expect(mark?.index == 30 && requests <= 2 * 41 + 30 + 15)
     }
 
+    /// Snapshots that end in every other segment.
+    private static let snapshots = stride(from: 2, through: Self.segments, by: 2).map { index in
+        SnapshotManifest(
+            name: "s\(index)", uri: "s3://memory/s\(index).snapshot",
+            labels: SnapshotLabels(
+                cluster: "orders", clusterID: "abc", member: "m", takenAt: Timestamp(seconds: 1_900_000_000)),
+            sizeBytes: 1, sha256: "1",
+            contents: SnapshotContents(
+                revision: Int64(index), compactRevision: 0, raftIndex: UInt64(index), raftTerm: 1, keys: 1, rows: 1, members: []
+            ),
+            previous: "", number: Int64(index))
+    }
+
+    @Test("Listing the backups takes two listings and a fixed number of reads, also with a gap", arguments: [false, true])
+    func listing(hasGap: Bool) throws {
+        let store = try AgedStore(segments: Self.segments)
+        if hasGap {
+            let lost = AgedStore.folder + "\(SegmentName(sequence: 200, index: 201))"
+            try store.bucket.memory.remove(try store.bucket.memory.list(lost).map(\.name))
+        }
+        var source = BackupSource(snapshots: Self.snapshots, archiveRoots: ["s3://memory/archive"])
+        let exact = try #require(CatalogReader(source, disk: store.connect().disk).catalog.timelines.first)
+        #expect(exact.snapshots.allSatisfy { exact.time(of: $0) <= store.now }, "a restore dates every snapshot by the archive")
+        #expect(exact.windows.count == (hasGap ? 2 : 1) && exact.windows.last?.upperBound == store.now)
+
+        source.datesEverySnapshot = false
+        var listed: Timeline?
+        let requests = store.bucket.cost {
+            listed = CatalogReader(source, disk: store.connect().disk, comparesManifests: true).catalog.timelines.first
+        }
+        #expect(listed?.windows == exact.windows && listed?.gaps == exact.gaps)
+        #expect(requests <= 2 * 41 + 95)
+    }
+
     @Test("Closing a segment neither lists the archive nor reads a manifest")
     func closing() throws {
         let store = try AgedStore(segments: 5)

@@ -51,8 +51,9 @@ extension BackupCatalog {
 
     /// The end of the newest timeline that can be restored. Damage in a newer one is the path's gap.
     private static func latest(_ newestFirst: [Timeline]) -> RecoveryPath? {
-        guard let place = newestFirst.firstIndex(where: { !$0.pathsFromEachBase.isEmpty }) else { return nil }
-        var path = newestFirst[place].pathsFromEachBase[0]
+        guard let place = newestFirst.firstIndex(where: { !$0.snapshots.isEmpty || $0.ranges.first?.isFromStart == true })
+        else { return nil }
+        var path = newestFirst[place].path(from: newestFirst[place].snapshots.last)
         for newer in newestFirst[..<place].reversed() {
             guard let snapshot = newer.damagedSnapshots.last else { continue }
             path.gap = newer.gap(of: snapshot, after: path.lastEntry)

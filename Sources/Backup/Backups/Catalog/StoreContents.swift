@@ -35,6 +35,8 @@ public struct SegmentSummary: Sendable, Hashable {
     public var isVerified = false
     /// The IDs of the recipients that it is encrypted for, if they were looked up.
     public var recipientIDs: [String] = []
+    /// Whether it is compressed or encrypted, and was left out when recipients were looked up.
+    package var hasUnknownRecipients = false
 
     public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory

@@ -20,6 +20,8 @@ public struct BackupSource: Sendable, Hashable {
     public var replaysArchive = true
     /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
     public var skipsDamagedSnapshots = false
+    /// See ``ArchiveInventory/datesEverySnapshot``.
+    package var datesEverySnapshot = true
     /// What a reader of the report must know about the store: a sentence each.
     var notes: [String] = []
     /// The first error that made a file unusable, which says more than "nothing to restore from".
@@ -36,8 +38,12 @@ public struct BackupSource: Sendable, Hashable {
         guard let names = try Self.names(inStore: path, disk) else { return nil }
         self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
         var unlabelled: [String] = []
-        for file in SnapshotManifest.files(among: names).map({ "\(path)/\($0)" }) {
-            let manifest = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(file, disk: disk) }
+        let files = SnapshotManifest.files(among: names).map { "\(path)/\($0)" }
+        let manifests = try RecoveryError.inStore { () throws(BackupError) in
+            try ConcurrentReads.map(files, in: path) { file throws(BackupError) in try SnapshotManifest.beside(file, disk: disk)
+            }
+        }
+        for (file, manifest) in zip(files, manifests) {
             guard let manifest else {
                 unlabelled.append(file)
                 continue
@@ -85,7 +91,8 @@ public struct BackupSource: Sendable, Hashable {
 
     /// The inventory that reads this source's archives.
     public func inventory(on disk: any Disk) -> ArchiveInventory {
-        ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) { segment, disk throws(BackupError) in
+        var inventory = ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
+            segment, disk throws(BackupError) in
             do throws(RecoveryError) {
                 let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
                 let damage = facts.findings.first(where: \.isDamage)
@@ -97,6 +104,8 @@ public struct BackupSource: Sendable, Hashable {
                 throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
             }
         }
+        inventory.datesEverySnapshot = self.datesEverySnapshot
+        return inventory
     }
 
     // MARK: Snapshots without a manifest

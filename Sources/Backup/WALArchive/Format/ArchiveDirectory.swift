@@ -268,6 +268,12 @@ public struct ArchiveDirectory: Sendable {
     public func times(of segment: String) throws(BackupError) -> [TimeMark] {
         let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
         guard try self.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else { return [] }
+        return try self.listedTimes(of: segment)
+    }
+
+    /// The same for a file that is known to exist, which saves a request in a bucket.
+    func listedTimes(of segment: String) throws(BackupError) -> [TimeMark] {
+        let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
         return try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk), of: path).marks
     }
 

@@ -5,12 +5,20 @@ public import Platform
 
 /// Summarizes the segments of WAL archives for the ``BackupCatalog``. Every call blocks, and changes nothing.
 ///
-/// ``list(_:of:)`` finds missing files from names alone and reads few time marks, so its cost grows with the number of
-/// snapshots, not with the size of the archive. ``verify(_:)`` reads one segment whole.
+/// ``list(_:of:)`` finds missing files from names alone and reads few time marks: besides the listing, its cost
+/// does not grow with the size of the archive. ``verify(_:)`` reads one segment whole.
 public struct ArchiveInventory {
     /// Reads the records of a segment. Returns its last readable entry, if it has one, and what stops the reading there.
     public typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
 
+    /// How many of the oldest and of the newest segments of an archive ``compareWithManifests(_:)`` examines.
+    private static let comparedCount = 16
+    /// How many of the oldest and of the newest snapshots in an archive are always dated.
+    private static let datedCount = 4
+
+    /// Whether a listing looks up when the archive saw the last entry of every snapshot, which takes a read for each. A restore
+    /// to a time needs that. Recovery windows need it only for the snapshots that they begin with.
+    package var datesEverySnapshot = true
     /// Reads segments that exist only in pieces too, and decodes them if the given disk does.
     public let disk: any Disk
     /// Reads files as they are stored.
@@ -53,7 +61,7 @@ public struct ArchiveInventory {
     ///   ``BackupError/Code/conflict`` if retention has removed it since it was listed.
     public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         // The marks are read first: while an archive grows, the entries that they name are durable before them.
-        let (marks, timesFailure) = try self.marks(of: segment)
+        let (marks, timesFailure) = try Self.marks(of: segment, isListed: false, self.disk)
         let expected = max(segment.last, segment.damage?.lostThrough ?? 0, marks.last?.index ?? 0)
         var (verified, reason) = (segment, segment.damage?.reason)
         do throws(BackupError) {
@@ -105,18 +113,19 @@ public struct ArchiveInventory {
         }
     }
 
-    /// Verifies the segments that do not match their manifests, and looks up the recipients of all. That takes one read of each
-    /// manifest.
+    /// Verifies the segments that do not match their manifests, and looks up their recipients. That takes a read of each
+    /// manifest, so only the oldest and the newest segments of each archive are examined.
     public func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
         var catalogs: [String: ArchiveDirectory.Catalog] = [:]
         for directory in Set(segments.map(\.directory)) {
             do throws(BackupError) {
-                catalogs[directory] = try ArchiveDirectory(directory, disk: self.source).catalog()
+                catalogs[directory] = try ArchiveDirectory(directory, disk: self.source).catalog(.ends(Self.comparedCount))
             } catch {
                 if error.code == .unavailable { throw error }
             }
         }
-        let closed = catalogs.mapValues { Set($0.closed.map(\.name)) }
+        let closed = catalogs.mapValues { Set($0.closedNames) }
+        let names = catalogs.mapValues { Set($0.names) }
         return try segments.map { listed throws(BackupError) in
             var segment = listed
             let catalog = catalogs[segment.directory]
@@ -124,6 +133,9 @@ public struct ArchiveInventory {
             if closed[segment.directory]?.contains(segment.name) != true, segment.recipientIDs.isEmpty {
                 segment.recipientIDs = self.recipientIDs(ofPieces: segment)
             }
+            segment.hasUnknownRecipients =
+                catalog?.stored[segment.name] == nil && segment.recipientIDs.isEmpty
+                && names[segment.directory]?.contains(segment.name + ArchiveDirectory.storedSuffix) == true
             guard catalog?.damaged[segment.name] != nil else { return segment }
             do throws(BackupError) { return try self.verify(segment) } catch {
                 guard error.code == .needsIdentity else { throw error }
@@ -162,39 +174,55 @@ public struct ArchiveInventory {
         _ names: Set<String>, from first: String, in directory: String, _ location: ArchiveLocation
     ) throws(BackupError) -> [SegmentSummary] {
         let files = Set(names.compactMap { SegmentFile($0) }).filter { $0.name >= first }.sorted { $0.name < $1.name }
-        var segments: [SegmentSummary] = []
-        var unread: [Int] = []
-        var isRegular = true
-        for (place, file) in files.enumerated() {
-            let next = files.dropFirst(place + 1).first
-            var segment = SegmentSummary(
-                directory: directory, name: file.name, clusterID: String(location.clusterID, radix: 16), after: file.after,
-                last: max(file.after, next?.after ?? 0))
-            let hasSuccessor = next?.sequence == file.sequence &+ 1
-            let isPlain = hasSuccessor && names.contains(file.name) && names.contains(file.name + ArchiveDirectory.timesSuffix)
-            let hasSnapshot = self.snapshotEntries[segment.clusterID]?.contains { segment.after <= $0 && $0 <= segment.last }
-            // The last segment may have no marks yet, so those of the one before it are needed too.
-            if isPlain, hasSnapshot != true, place > 0, place + 2 < files.count {
-                unread.append(place)
-            } else {
-                try self.describe(&segment, names, end: next == nil ? nil : segment.last, hasSuccessor: hasSuccessor)
-                if segment.damage != nil || segment.lacksTimes { isRegular = false }
-            }
-            segments.append(segment)
+        let clusterID = String(location.clusterID, radix: 16)
+        var segments = files.indices.map { place in
+            SegmentSummary(
+                directory: directory, name: files[place].name, clusterID: clusterID, after: files[place].after,
+                last: max(files[place].after, place + 1 < files.count ? files[place + 1].after : 0))
         }
-        // Recovery windows begin and end next to whatever is wrong.
-        for place in unread where !isRegular {
-            try self.describe(&segments[place], names, end: segments[place].last, hasSuccessor: true)
+        func hasSuccessor(_ place: Int) -> Bool {
+            place + 1 < files.count && files[place + 1].sequence == files[place].sequence &+ 1
+        }
+        let entries = self.snapshotEntries[clusterID] ?? []
+        let withSnapshot = segments.indices.filter { place in
+            let range = segments[place].after...segments[place].last
+            return entries.contains(where: range.contains)
+        }
+        // The last segment may have no marks yet, so those of the one before it are needed too.
+        var wanted = Set(
+            files.indices.filter { place in
+                place == 0 || place + 2 >= files.count || !hasSuccessor(place) || !names.contains(files[place].name)
+                    || !names.contains(files[place].name + ArchiveDirectory.timesSuffix)
+            })
+        // A snapshot at the end of one segment is also at the start of the next.
+        let count = self.datesEverySnapshot ? withSnapshot.count : 2 * Self.datedCount
+        wanted.formUnion(withSnapshot.prefix(count) + withSnapshot.suffix(count))
+        var described: Set<Int> = []
+        while !wanted.isEmpty {
+            let (places, disk) = (wanted.sorted(), self.disk)
+            described.formUnion(places)
+            let marks = try ConcurrentReads.map(places.map { segments[$0] }, in: directory) { segment throws(BackupError) in
+                try Self.marks(of: segment, isListed: names.contains(segment.name + ArchiveDirectory.timesSuffix), disk)
+            }
+            for (place, marks) in zip(places, marks) {
+                let end = place + 1 < files.count ? segments[place].last : nil
+                try self.describe(&segments[place], marks, names, end: end, hasSuccessor: hasSuccessor(place))
+                guard segments[place].damage != nil || segments[place].lacksTimes else { continue }
+                // Recovery windows end before whatever is wrong, and begin after it or with the next snapshot.
+                wanted.formUnion([place - 1, place + 1].filter(files.indices.contains))
+                wanted.formUnion(withSnapshot.drop { $0 <= place }.prefix(2))
+            }
+            wanted.subtract(described)
         }
         return segments
     }
 
-    /// Reads a segment's time marks, and finds from them and from the names around it whether entries are missing.
+    /// Finds from a segment's time marks and from the names around it whether entries are missing.
     /// - Parameter end: The entry before the first of the next segment that left a file; nil for the last.
     private func describe(
-        _ segment: inout SegmentSummary, _ names: Set<String>, end: UInt64?, hasSuccessor: Bool
+        _ segment: inout SegmentSummary, _ read: Marks, _ names: Set<String>, end: UInt64?, hasSuccessor: Bool
     ) throws(BackupError) {
-        let (marks, timesFailure) = try self.marks(of: segment)
+        let (marks, timesFailure) = read
         let marked = max(segment.after, marks.last?.index ?? 0)
         let closed = hasSuccessor ? end : try self.manifest(of: segment, names)?.last.index
         if !hasSuccessor { segment.last = max(marked, closed ?? 0) }
@@ -223,10 +251,14 @@ public struct ArchiveInventory {
         }
     }
 
-    /// - Returns: No marks, and the reason, if they cannot be read.
-    private func marks(of segment: SegmentSummary) throws(BackupError) -> (marks: [TimeMark], failure: String?) {
+    /// A segment's time marks; or none, and why they cannot be read.
+    private typealias Marks = (marks: [TimeMark], failure: String?)
+
+    /// - Parameter isListed: Whether a listing has shown the file of the marks.
+    private static func marks(of segment: SegmentSummary, isListed: Bool, _ disk: any Disk) throws(BackupError) -> Marks {
         do throws(BackupError) {
-            return (try ArchiveDirectory(segment.directory, disk: self.disk).times(of: segment.name), nil)
+            let directory = ArchiveDirectory(segment.directory, disk: disk)
+            return (try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name), nil)
         } catch {
             guard error.code != .unavailable else { throw error }
             return ([], error.message)

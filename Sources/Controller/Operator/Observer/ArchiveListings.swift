@@ -56,6 +56,7 @@ final class ArchiveListings: Sendable {
                 let reader = try? await blocking {
                     var source = places.backupSource(snapshots, current: key.clusterID)
                     source.archiveRoots = [key.root]
+                    source.datesEverySnapshot = false
                     let reader = CatalogReader(source, disk: disk)
                     return (segments: reader.contents.segments, failure: reader.unreadableRoots.first?.message)
                 }

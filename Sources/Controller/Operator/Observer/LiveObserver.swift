@@ -33,8 +33,9 @@ public struct LiveObserver: ClusterObserver {
         store: @escaping @Sendable (BackupLocation) -> any SnapshotReader, archives: LogArchives,
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
     ) {
-        // A person who asks wants to see what is there now, and waits longer for a directory than the controller does.
-        let buckets = RemoteListings(clock, lifetime: .zero, refreshTimeout: RemoteListings.timeout)
+        // A person who asks wants to see what is there now, and waits longer than the controller does. The first listing
+        // of a bucket reads the manifest of every snapshot.
+        let buckets = RemoteListings(clock, lifetime: .zero, timeout: .seconds(10), refreshTimeout: RemoteListings.timeout)
         self.init(
             runtime: runtime, connector: connector, store: store,
             listings: { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) },

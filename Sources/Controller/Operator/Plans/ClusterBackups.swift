@@ -16,10 +16,11 @@ extension ClusterPlans {
             return BackupAccount.report(input)
         }
         let places = ClusterPaths(input.cluster)
-        let source = places.backupSource(snapshots, current: cluster.status.clusterID)
+        var source = places.backupSource(snapshots, current: cluster.status.clusterID)
+        source.datesEverySnapshot = false
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-        let found = try await blocking {
+        let found = try await blocking { [source] in
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
             return (segments: reader.contents.segments, failures: reader.unreadableRoots)
         }
@@ -35,11 +36,12 @@ extension ClusterPlans {
     }
 
     /// Says which keys the WAL archive needs, and what a restore would lack.
-    private static func encryptionNotes(
+    static func encryptionNotes(
         _ segments: [SegmentSummary], _ snapshots: [SnapshotManifest], _ places: ClusterPaths
     ) -> [String] {
         var notes: [String] = []
-        let counts = Dictionary(segments.map { ($0.recipientIDs.joined(separator: ","), 1) }, uniquingKeysWith: +)
+        let known = segments.filter { !$0.hasUnknownRecipients }
+        let counts = Dictionary(known.map { ($0.recipientIDs.joined(separator: ","), 1) }, uniquingKeysWith: +)
         let isArchiveEncrypted = counts.keys.contains { !$0.isEmpty }
         if isArchiveEncrypted {
             let parts = counts.sorted { $0.key > $1.key }.map {
@@ -47,8 +49,13 @@ extension ClusterPlans {
             }
             notes.append("segments of the WAL archive: \(parts.joined(separator: "; "))")
         }
-        if places.identity == nil, isArchiveEncrypted || snapshots.contains(where: { $0.stored?.recipientIDs.isEmpty == false })
-        {
+        let isEncrypted = isArchiveEncrypted || snapshots.contains { $0.stored?.recipientIDs.isEmpty == false }
+        if isEncrypted || places.identity != nil, known.count < segments.count {
+            notes.append(
+                "the recipients of \(segments.count - known.count) segments between the oldest and the newest were not read; "
+                    + "before you discard an identity, run quorate verify with the others")
+        }
+        if places.identity == nil, isEncrypted {
             notes.append("to restore encrypted backups, first set spec.backup.encryption.identityFile or identitySecret")
         }
         return notes
