@@ -162,16 +162,25 @@ extension StoreOwners {
     /// A missing or damaged file lists no owners. Records and snapshots then decide, and the next claim replaces the file.
     /// - Parameter folder: Empty, or a name that ends with `/`.
     public init(reading files: any BackupFiles, in folder: String = "") throws(BackupError) {
-        self = try Self.read(files, in: folder).owners
+        // This precedes every upload, so it takes one request where the file exists.
+        do throws(BackupError) {
+            self = StoreOwners(decoding: try files.read(folder + Self.fileName, at: 0, count: Self.limit))
+        } catch {
+            // A directory has one error code for a missing file and for an unreadable one.
+            guard error.code == .notFound || error.code == .disk else { throw error }
+            if error.code == .disk, try files.stat(folder + Self.fileName) != nil { throw error }
+            self = StoreOwners()
+        }
     }
 
-    private static func read(
-        _ files: any BackupFiles, in folder: String = ""
-    ) throws(BackupError) -> (owners: StoreOwners, unchanged: PutCondition) {
-        guard let file = try files.stat(folder + self.fileName) else { return (StoreOwners(), .absent) }
-        let bytes = try files.read(file.name, at: 0, count: self.limit)
+    private init(decoding bytes: [UInt8]) {
         let listed = (try? Node.read(json: bytes))?["owners"]?.sequence ?? []
-        return (StoreOwners(entries: listed.compactMap { Entry($0) }), .unchanged(file.tag))
+        self = StoreOwners(entries: listed.compactMap { Entry($0) })
+    }
+
+    private static func read(_ files: any BackupFiles) throws(BackupError) -> (owners: StoreOwners, unchanged: PutCondition) {
+        guard let file = try files.stat(self.fileName) else { return (StoreOwners(), .absent) }
+        return (StoreOwners(decoding: try files.read(file.name, at: 0, count: self.limit)), .unchanged(file.tag))
     }
 
     private var bytes: [UInt8] {

@@ -377,6 +377,23 @@ struct SentArchiveTests {
         #expect(await machine.look()?.failure?.contains("another controller took over") == true)
     }
 
+    @Test("An upload takes one read to check ownership")
+    func ownershipCost() async throws {
+        let bucket = OneBucket()
+        try bucket.memory.put(".owners.json", Array(#"{"owners":[]}"#.utf8), if: .always)
+        let machine = try Machine(bucket)
+        try machine.write(through: 3)
+        await machine.begin()
+        try machine.write(through: 5)
+        _ = bucket.memory.takeCalls()
+        for _ in 0..<2 {
+            await machine.look()
+            await machine.send()
+            machine.clock.advance(by: .seconds(3))
+        }
+        #expect(bucket.memory.takeCalls() == [.read: 1, .put: 1])
+    }
+
     @Test("Nothing is archived in a directory that another controller has taken over")
     func lostDirectoryOwnership() async throws {
         let machine = try Machine(OneBucket())
