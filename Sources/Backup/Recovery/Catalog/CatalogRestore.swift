@@ -94,6 +94,12 @@ struct CatalogRestore {
             var request = try self.request(along: path, to: target)
             request.chosen?.missingIdentity = failed.map(\.error).first { $0.code == .needsIdentity }
             request.deletedAt = deletedAt
+            // The entries that are lost may hold a later deletion than any that the search can find.
+            if case .beforeDelete = target, let gap = path.gap, gap.cause == .damagedArchive, self.request.sources.isEmpty,
+                !self.request.allowsDamagedLog
+            {
+                throw RecoveryError(gap)
+            }
             do throws(RecoveryError) {
                 return try work(request, self.reader.inventory.disk)
             } catch {

@@ -19,6 +19,8 @@ struct DeletionSearch {
     }
 
     func revision(of key: [UInt8]) throws(RecoveryError) -> Int64 {
+        // Entries that are missing may hold a later deletion.
+        _ = try self.plan.checkPath(self.evidence)
         // Newest first: each database, after the log that leads from it to the next newer one.
         var end: UInt64 = .max
         for database in self.evidence.databases.sorted(by: { ($0.index, $0.revision) > ($1.index, $1.revision) }) {

@@ -12,6 +12,13 @@ struct RestoreEvidence {
         var stretch: LogStretch
     }
 
+    /// A segment of the chosen path that yielded less than the catalog had found in it.
+    struct Shortfall {
+        var segment: SegmentSummary
+        /// Names the cause. Its code is `damaged` only if the records show damage; otherwise the file has changed.
+        var error: RecoveryError
+    }
+
     var sources: [RecoverySource] = []
     var logs: [Log] = []
     var databases: [DatabaseSummary] = []
@@ -26,6 +33,9 @@ struct RestoreEvidence {
     var marks: [TimeMark] = []
     /// The sources that the catalog chose, by index. Their modification times say nothing: the store may be a copy.
     private(set) var cataloged: Set<Int> = []
+    /// The segments of the chosen path that lack entries, and those that lack time marks; oldest first.
+    private(set) var missingEntries: [Shortfall] = []
+    private(set) var missingMarks: [Shortfall] = []
     /// Members that entries of the logs are about.
     private var joined: Set<UInt64> = []
 
@@ -46,8 +56,8 @@ struct RestoreEvidence {
             let part = segments.prefix { $0.directory == directory }
             segments = segments.dropFirst(part.count)
             self.cataloged.insert(self.sources.count)
-            let names = part.filter { $0.last > $0.after || $0.damage == nil }.map(\.name)
-            try self.add(RecoverySource(archive: directory), segments: names, disk, progress)
+            let readable = part.filter { $0.last > $0.after || $0.damage == nil }
+            try self.add(RecoverySource(archive: directory), segments: readable, disk, progress)
         }
         for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
     }
@@ -75,7 +85,7 @@ struct RestoreEvidence {
 
     /// - Parameter segments: The segments of its log to read; nil for all.
     private mutating func add(
-        _ source: RecoverySource, segments: [String]? = nil, _ disk: any Disk, _ progress: ProgressReport?
+        _ source: RecoverySource, segments: [SegmentSummary]? = nil, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) {
         let place = self.sources.count
         self.sources.append(source)
@@ -93,13 +103,15 @@ struct RestoreEvidence {
         }
         guard let directory = source.log else { return }
         var members = LoggedMembers()
-        var facts = try LogWalk.run(directory, segments: segments, disk: disk, progress: progress) { entry, _, _ in
+        let names = segments?.map(\.name)
+        var facts = try LogWalk.run(directory, segments: names, disk: disk, progress: progress) { entry, _, _ in
             members.add(entry, isAboutMembers: entry.kind == .confChange)
             guard entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) else { return }
             self.joined.insert(change.nodeID)
         }
-        // The catalog has decided what damage to its segments means.
-        if segments != nil {
+        if let segments {
+            self.compare(facts, with: segments)
+            // The catalog has decided what other damage to its segments means.
             for place in facts.findings.indices { facts.findings[place].isDamage = false }
             for place in facts.stretches.indices { facts.stretches[place].damage = nil }
         }
@@ -114,23 +126,60 @@ struct RestoreEvidence {
 
             self.logs.append(Log(source: place, facts: facts, stretch: stretch))
         }
-        if source.kind == .archive { try self.addMarks(of: facts, isCataloged: segments != nil, disk) }
+        if let segments {
+            for segment in segments { try self.addMarks(of: segment, disk) }
+        } else if source.kind == .archive {
+            try self.addMarks(of: facts, disk)
+        }
     }
 
-    private mutating func addMarks(of facts: LogFacts, isCataloged: Bool, _ disk: any Disk) throws(RecoveryError) {
+    /// Records the chosen segments of which fewer entries were read than the catalog had found.
+    private mutating func compare(_ facts: LogFacts, with segments: [SegmentSummary]) {
+        let read = Dictionary(facts.segments.map { ($0.path, $0.lastIndex) }, uniquingKeysWith: max)
+        for segment in segments {
+            let last = max(segment.after, read[segment.path] ?? 0)
+            guard last < segment.last else { continue }
+            let damage = facts.findings.first { $0.isDamage && $0.file == segment.path }
+            let changed =
+                "this WAL segment ends at entry \(last), but held entries up to \(segment.last) when it was verified: it was "
+                + "changed while the WAL was read; try again"
+            let error =
+                damage.map { RecoveryError(.damaged, $0.file, at: $0.offset, $0.what) }
+                ?? RecoveryError(.disk, segment.path, changed)
+            self.missingEntries.append(Shortfall(segment: segment, error: error))
+        }
+    }
+
+    /// Reads the time marks of a chosen segment, and records it if they end earlier than the catalog had found.
+    private mutating func addMarks(of segment: SegmentSummary, _ disk: any Disk) throws(RecoveryError) {
+        var cause = "were removed or changed while the WAL was read"
+        do throws(BackupError) {
+            let marks = try ArchiveDirectory(segment.directory, disk: disk).times(of: segment.name)
+            self.marks += marks
+            if let last = segment.times?.upperBound, marks.contains(where: { $0.time >= last }) { return }
+        } catch {
+            guard error.code != .unavailable else { throw RecoveryError(error) }
+            cause = "can no longer be read: \(error.message)"
+        }
+        guard segment.times != nil else { return }
+        let error = RecoveryError(.disk, segment.path, "the timestamps of this WAL segment \(cause); try again")
+        self.missingMarks.append(Shortfall(segment: segment, error: error))
+    }
+
+    /// Reads the time marks of an archive's directory that was given as a source.
+    private mutating func addMarks(of facts: LogFacts, _ disk: any Disk) throws(RecoveryError) {
         for segment in facts.segments {
             do throws(BackupError) {
                 let marks = try ArchiveDirectory(facts.directory, disk: disk).times(of: "\(segment.name)")
                 self.marks += marks
                 // An entry is marked once it is durable, so a log that ends before its last mark is damaged, not torn.
-                guard !isCataloged, let marked = marks.last?.index, marked > facts.lastIndex, let last = self.logs.indices.last,
+                guard let marked = marks.last?.index, marked > facts.lastIndex, let last = self.logs.indices.last,
                     self.logs[last].facts.directory == facts.directory, self.logs[last].stretch.damage == nil
                 else { continue }
                 self.logs[last].stretch.damage = Finding(
                     segment.path, at: segment.usedBytes, "it ends at entry \(facts.lastIndex), but held entries up to \(marked)"
                 )
             } catch {
-                if isCataloged, error.code != .unavailable { continue }
                 guard RecoveryError(error).code != .disk else { throw RecoveryError(error) }
                 self.unreadable.append(Finding(facts.directory, at: 0, error.message))
             }

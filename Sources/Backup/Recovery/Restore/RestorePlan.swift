@@ -99,6 +99,27 @@ struct RestorePlan {
         }
     }
 
+    /// Refuses if the goal may depend on entries or time marks that the chosen path should have, and that no source yielded.
+    /// A revision needs no such check: the replay reaches it, or fails.
+    /// - Returns: What is lost, if that is because of damage which the request allows.
+    func checkPath(_ evidence: RestoreEvidence) throws(RecoveryError) -> String? {
+        if case .revision = self.goal { return nil }
+        var missing = evidence.missingEntries.filter { $0.segment.last > self.lastEntry(evidence) }
+        if case .time(let time) = self.request.target {
+            missing = (missing + evidence.missingMarks).filter { $0.segment.times.map { $0.lowerBound <= time } ?? true }
+        }
+        if let changed = missing.first(where: { $0.error.code != .damaged }) { throw changed.error }
+        guard var error = missing.first?.error else { return nil }
+        if self.request.allowsDamagedLog { return "the WAL archive is damaged: \(error)" }
+        error.what += "; --allow-damaged-log restores what comes before the damage"
+        throw error
+    }
+
+    /// The last entry that the chosen log or any database has.
+    func lastEntry(_ evidence: RestoreEvidence) -> UInt64 {
+        max(self.entries?.upperBound ?? 0, evidence.databases.map(\.index).max() ?? 0)
+    }
+
     /// Chooses the database for a goal.
     mutating func choose(_ goal: BaseChoice.Goal, _ evidence: RestoreEvidence, alone: Bool = false) throws(RecoveryError) {
         self.goal = goal
@@ -108,6 +129,11 @@ struct RestorePlan {
         self.base = base
         switch base {
         case .unreachable(let what):
+            if var error = evidence.missingEntries.first?.error {
+                // Another path may have the revision. For any other goal, another path may end earlier.
+                if case .revision = goal, error.code == .damaged { error.code = .unreachable }
+                throw error
+            }
             if evidence.databases.isEmpty, let finding = evidence.unreadable.first {
                 throw RecoveryError(.damaged, finding.file, at: finding.offset, finding.what)
             }
@@ -188,7 +214,7 @@ struct RestorePlan {
                     index: database.index, time: database.file.modified, evidence: "\(database.file.path) was last written to"))
         }
         // Marks of entries that are lost say nothing about what is restored.
-        let last = max(self.entries?.upperBound ?? 0, evidence.databases.map(\.index).max() ?? 0)
+        let last = self.lastEntry(evidence)
         for mark in self.request.timeMarks + evidence.marks.filter({ $0.index <= last }) {
             bounds.append(
                 .init(index: mark.index, time: mark.time, evidence: "the WAL archive recorded it", isRepeatable: true))

@@ -67,21 +67,47 @@ struct RestoreWork {
 
     // MARK: The data
 
-    /// Makes the database up to the target.
+    /// Makes the database up to the target. If that fails, the partial copy is removed.
     /// - Returns: HashKV, where it is known already.
     private mutating func makeDatabase() throws(RecoveryError) -> UInt32? {
+        var isComplete = false
+        defer { if !isComplete { try? self.writer.abandon() } }
         try self.checkGap()
+        let acceptedLoss = try self.plan.checkPath(self.evidence)
         let hash: UInt32?
         switch self.plan.base {
         case .unreachable(let what): throw RecoveryError(.unreachable, "", what)
         case .rewind(let index): hash = try self.rewind(self.evidence.databases[index])
         case .replay(let index): hash = try self.replay(from: index.map { self.evidence.databases[$0] })
         }
+        if let acceptedLoss {
+            self.report.losses.append(acceptedLoss)
+            self.report.omitted.append(acceptedLoss)
+        } else {
+            try self.checkResult()
+        }
         let bounds = self.plan.bounds(self.evidence).filter { $0.index >= self.lastWrite }
         self.report.writtenBy = bounds.map(\.time).min()?.roundedUp
         self.report.clusterOfBackups = self.request.chosen?.path.clusterID
         self.report.snapshot = self.request.chosen?.path.snapshot
+        isComplete = true
         return hash
+    }
+
+    /// Compares the last entry that was applied with the one that the goal and the chosen path call for. It does not rely on
+    /// how the files were read, so it also catches causes that nothing else knows.
+    private func checkResult() throws(RecoveryError) {
+        let expected: UInt64
+        switch self.plan.goal {
+        case .revision: return
+        case .latest: expected = self.request.chosen?.path.lastEntry ?? 0
+        case .index(let index): expected = self.request.chosen == nil ? 0 : min(index, self.plan.lastEntry(self.evidence))
+        }
+        guard self.report.index < expected else { return }
+        throw RecoveryError(
+            .disk, "",
+            "the replay ended at entry \(self.report.index), but the backups that were chosen reach entry \(expected); "
+                + "try again, and check the store with quorate verify")
     }
 
     /// Refuses to end at a gap in the backups, unless other sources have the missing entries or the request allows it.
@@ -89,21 +115,15 @@ struct RestoreWork {
         guard let chosen = self.request.chosen else { return }
         self.report.losses += chosen.losses
         self.report.omitted = chosen.losses
-        let reached = max(self.plan.entries?.upperBound ?? 0, self.evidence.databases.map(\.index).max() ?? 0)
+        let reached = self.plan.lastEntry(self.evidence)
         if let error = chosen.missingIdentity {
-            guard reached >= chosen.lastKnownEntry else {
-                try self.writer.abandon()
-                throw error
-            }
+            guard reached >= chosen.lastKnownEntry else { throw error }
             self.report.notes.append("encrypted backups were not read, and hold no later entries than the other sources")
         }
         guard let gap = chosen.path.gap else { return }
         let isBridged = !self.request.sources.isEmpty && reached > gap.after && reached >= chosen.lastKnownEntry
         guard !isBridged || gap.cause == .lostTimes else { return self.report.notes.append(gap.message) }
-        guard chosen.acceptsGap else {
-            try self.writer.abandon()
-            throw RecoveryError(gap)
-        }
+        guard chosen.acceptsGap else { throw RecoveryError(gap) }
         self.report.losses.append(gap.message)
         self.report.omitted.append(gap.message)
     }

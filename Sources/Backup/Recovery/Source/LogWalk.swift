@@ -1,5 +1,6 @@
 internal import Backups
 internal import EtcdWire
+internal import Glibc
 internal import Platform
 internal import WriteAheadLog
 
@@ -15,7 +16,7 @@ struct LogWalk {
     private var isBroken = true
 
     /// - Parameters:
-    ///   - segments: The names of the segments to read; nil for all.
+    ///   - segments: The names of the segments to read; nil for all. It is an error if one of them is gone.
     ///   - visit: Called with every entry in the order they were written, those included that others replace.
     static func run(
         _ directory: String, segments: [String]? = nil, disk: any Disk, progress: ProgressReport? = nil,
@@ -25,7 +26,7 @@ struct LogWalk {
         do throws(WALError) {
             try walk.listSegments(segments)
         } catch {
-            guard error.code != .disk else { throw RecoveryError(error) }
+            guard error.code != .disk else { throw RecoveryError(readingListed: error) }
             walk.findings.add(Finding(RecoveryError(error)))
         }
         try walk.read(visit)
@@ -46,17 +47,20 @@ struct LogWalk {
             }
         for name in names {
             let path = "\(self.facts.directory)/\(name)"
-            var info: FileInfo?
-            do throws(DiskError) {
-                info = try self.disk.stat(path)
-                if info != nil, self.disk is DecodingDisk { info?.size = try self.disk.decodedSize(of: path) }
-            } catch {
-                throw WALError(error)
-            }
-            guard let info else { continue }
+            let info = try Self.stat(path, self.disk)
             self.facts.segments.append(
                 SegmentFacts(name: name, path: path, fileSize: info.size, modified: info.modified))
             self.total += info.size
+        }
+    }
+
+    private static func stat(_ path: String, _ disk: any Disk) throws(WALError) -> FileInfo {
+        do throws(DiskError) {
+            guard var info = try disk.stat(path) else { throw DiskError("stat", path, ENOENT) }
+            if disk is DecodingDisk { info.size = try disk.decodedSize(of: path) }
+            return info
+        } catch {
+            throw WALError(error)
         }
     }
 
@@ -66,7 +70,7 @@ struct LogWalk {
             do throws(WALError) {
                 start = try self.read(from: start, visit)
             } catch {
-                guard error.code != .disk else { throw RecoveryError(error) }
+                guard error.code != .disk else { throw RecoveryError(readingListed: error) }
                 let finding = Finding(RecoveryError(error))
                 self.findings.add(finding)
                 self.facts.end = .damaged(file: error.path, offset: error.offset ?? 0, what: error.message)

@@ -1,5 +1,6 @@
 public import Backups
 public import Bolt
+internal import Glibc
 public import Platform
 public import WriteAheadLog
 
@@ -75,6 +76,15 @@ extension RecoveryError {
             }
         self.init(code, error.path, at: error.offset, error.message)
         self.isStoreAway = error.cause?.isStoreAway ?? false
+    }
+
+    /// The error of reading a WAL segment that a listing has shown. One that is gone says nothing about damage.
+    init(readingListed error: WALError) {
+        guard let cause = error.cause, cause.code == ENOENT else {
+            self.init(error)
+            return
+        }
+        self.init(.disk, cause.path, "this WAL segment was removed while the WAL was read; try again")
     }
 
     public init(_ error: BackupError) {

@@ -36,7 +36,7 @@ struct StretchEntries {
                 return entry
             }
         } catch {
-            throw RecoveryError(error)
+            throw RecoveryError(readingListed: error)
         }
         throw RecoveryError(
             .damaged, self.facts.directory, "entry \(self.next) disappeared while the WAL was read: is a member running?")

@@ -1,0 +1,139 @@
+import Backups
+import Domain
+import EtcdWire
+import Platform
+import Synchronization
+import Testing
+import WriteAheadLog
+
+@testable import Recovery
+
+@Suite("A reader reaches its target or fails, whenever the WAL archive changes under it")
+struct ChangingArchiveTests {
+    enum Change: CaseIterable, Sendable {
+        /// As pruning does, with the time marks.
+        case lastSegmentsRemoved
+        case middleSegmentRemoved
+        /// At the end of a record, so that it does not look damaged.
+        case lastSegmentTruncated
+        case marksRemoved
+    }
+
+    enum Reader: CaseIterable, Sendable {
+        case latest, time, revision, beforeDelete, verification
+    }
+
+    /// Five segments. The key `k` is deleted twice, the second time by the last entry, at revision 12.
+    private static func backups(on disk: SimulatedDisk) async throws -> ScriptedBackups {
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1500)
+        for _ in 0..<2 {
+            for _ in 0..<4 { try backups.put("k", bytes: 800) }
+            try backups.commit(.deleteRange(DeleteRangeRequest(key: Array("k".utf8))))
+        }
+        try #require(try backups.segments().count == 5)
+        return backups
+    }
+
+    private static func apply(_ change: Change, to segments: [String], on disk: SimulatedDisk) throws {
+        switch change {
+        case .lastSegmentsRemoved:
+            for segment in segments.suffix(2) {
+                for suffix in ["", ".times"] { try disk.remove(segment + suffix) }
+            }
+        case .middleSegmentRemoved: try disk.remove(segments[2])
+        case .marksRemoved: for segment in segments.suffix(3) { try disk.remove(segment + ".times") }
+        case .lastSegmentTruncated:
+            var end = 0
+            let directory = String(segments[4].dropLast(38))
+            _ = try LogWalk.run(directory, disk: disk, visit: { _, item, _ in end = Int(item.offset) })
+            try disk.edit(segments[4]) { $0.removeSubrange(end...) }
+        }
+    }
+
+    /// - Returns: The revision that was reached; nil if verification reports a problem.
+    private static func read(_ reader: Reader, _ backups: ScriptedBackups, _ disk: any Disk) throws(RecoveryError) -> Int64? {
+        let target: RestoreTarget
+        switch reader {
+        case .latest: target = .latest
+        case .time: target = .time(backups.now)
+        case .revision: target = .revision(12)
+        case .beforeDelete: target = .beforeDelete("k")
+        case .verification:
+            guard let source = try BackupSource(store: backups.path, disk: disk) else { return nil }
+            let result = try StoreVerification(source, scratch: "/out", disk: disk)
+            return result.problems.isEmpty ? result.ends["abc"]?.revision : nil
+        }
+        return try Restore.resolve(RestoreRequest(from: [backups.path], to: "/out", target: target), disk: disk).revision
+    }
+
+    @Test(arguments: Change.allCases, Reader.allCases)
+    func atEveryAccess(change: Change, reader: Reader) async throws {
+        let original = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: original)
+        let segments = try backups.segments()
+        let expected: Int64 = reader == .beforeDelete ? 11 : 12
+        var errors: [RecoveryError] = []
+        for step in 1... {
+            let copy = original.afterCrash(.everything)
+            let accesses = Atomic(0)
+            let disk = ObservedDisk(copy) { access in
+                // Counted from the first segment that is opened: what is gone before the listing was never chosen.
+                switch access {
+                case .open(let path) where path.hasSuffix(".wal"): break
+                case .open(let path), .stat(let path):
+                    guard accesses.load(ordering: .relaxed) > 0, path.hasPrefix("/b/store") else { return }
+                case .write, .sync: return
+                }
+                guard accesses.add(1, ordering: .relaxed).newValue == step else { return }
+                #expect(throws: Never.self) { try Self.apply(change, to: segments, on: copy) }
+            }
+            do throws(RecoveryError) {
+                let revision = try Self.read(reader, backups, disk)
+                let isChanged = accesses.load(ordering: .relaxed) >= step
+                #expect(revision == expected || revision == nil && isChanged, "access \(step)")
+            } catch {
+                #expect(error.description.contains("/b/store/archive/"), "access \(step): \(error)")
+                errors.append(error)
+            }
+            #expect(try copy.stat("/out.part") == nil, "access \(step)")
+            if accesses.load(ordering: .relaxed) < step { break }
+        }
+        if change == .lastSegmentsRemoved || change == .middleSegmentRemoved {
+            #expect(errors.contains { $0.code == .disk && $0.what.contains("was removed while the WAL was read") })
+        }
+    }
+
+    @Test("Damage that may hide a later deletion refuses a restore to before the deletion, unless it is allowed")
+    func deletionBeforeDamage() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: disk)
+        try disk.remove(try backups.segments()[3])
+        var request = RestoreRequest(from: [backups.path], to: "/out", target: .beforeDelete("k"))
+        let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
+        #expect(error?.code == .damaged && error?.what.contains("--allow-damaged-log") == true)
+        request.allowsDamagedLog = true
+        #expect(try Restore.resolve(request, disk: disk).revision == 6)
+    }
+
+    @Test("A segment that does not continue the one before it is damage, though each is sound by itself")
+    func brokenChecksumChain() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: disk)
+        let segments = try backups.segments()
+        // The record after the last entry is cut off.
+        var end = 0
+        let (directory, name) = (String(segments[3].dropLast(38)), String(segments[3].suffix(37)))
+        _ = try LogWalk.run(directory, segments: [name], disk: disk, visit: { _, item, _ in end = Int(item.end) })
+        try disk.edit(segments[3]) { $0.removeSubrange(end...) }
+
+        var request = RestoreRequest(from: [backups.path], to: "/out")
+        let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
+        #expect(error?.code == .damaged && error?.file == segments[4] && error?.what.contains("--allow-damaged-log") == true)
+        request.allowsDamagedLog = true
+        let partial = try Restore.resolve(request, disk: disk)
+        #expect(partial.revision == 11 && partial.omitted.contains { $0.contains(segments[4]) })
+        // What comes before the damage needs no permission.
+        let early = RestoreRequest(from: [backups.path], to: "/out", target: .revision(5))
+        #expect(try Restore.resolve(early, disk: disk).revision == 5)
+    }
+}
