@@ -26,7 +26,7 @@ struct DeletionSearch {
         for database in self.evidence.databases.sorted(by: { ($0.index, $0.revision) > ($1.index, $1.revision) }) {
             let trace = try self.scan(database.file, for: key)
             if try self.mayDelete(key, isLive: trace.isLive, after: database.index, before: end),
-                let found = try self.scan(self.replayed(before: end), for: key).deleted
+                let found = try self.lastDeletion(of: key, before: end)
             {
                 return found
             }
@@ -35,7 +35,7 @@ struct DeletionSearch {
         }
         // Before the oldest database, or without any: the log from its first entry.
         if try self.mayDelete(key, isLive: false, after: 0, before: end),
-            let found = try self.scan(self.replayed(before: end), for: key).deleted
+            let found = try self.lastDeletion(of: key, before: end)
         {
             return found
         }
@@ -66,14 +66,19 @@ struct DeletionSearch {
         return false
     }
 
-    /// A copy of the newest database before an entry, with all entries up to there applied, and nothing compacted.
-    private func replayed(before end: UInt64) throws(RecoveryError) -> DatabaseFile {
+    /// Replays the entries before `end` onto a copy of the newest database before it. Compactions are applied, so the copy
+    /// grows no larger than the cluster's database did.
+    /// - Returns: The last revision among those entries that deleted the key.
+    private func lastDeletion(of key: [UInt8], before end: UInt64) throws(RecoveryError) -> Int64? {
         var plan = self.plan
         try plan.choose(end == .max ? .latest : .index(end - 1), self.evidence)
         try self.writer.begin()
-        return try Materialize(
-            evidence: self.evidence, plan: plan, disk: self.disk, progress: self.progress, keepsHistory: true
-        ).run(to: self.writer.database).file
+        var deleted: Int64?
+        let copy = Materialize(evidence: self.evidence, plan: plan, disk: self.disk, progress: self.progress)
+        _ = try copy.run(to: self.writer.database, watching: KeyRange(key: key)) { change in
+            if change.events.contains(where: { $0.type == .delete }) { deleted = change.revision }
+        }
+        return deleted
     }
 
     private func scan(_ file: DatabaseFile, for key: [UInt8]) throws(RecoveryError) -> Trace {

@@ -6,11 +6,13 @@ struct Materialize {
     let plan: RestorePlan
     let disk: any Disk
     let progress: ProgressReport?
-    /// Whether compactions are left out while the log is applied.
-    var keepsHistory = false
 
-    /// - Parameter path: Where it is made; nothing is there.
-    func run(to path: String) throws(RecoveryError) -> (file: DatabaseFile, revision: Int64) {
+    /// - Parameters:
+    ///   - path: Where it is made; nothing is there.
+    ///   - keys: The keys whose changes `onChange` receives while the WAL is replayed.
+    func run(
+        to path: String, watching keys: KeyRange? = nil, onChange: (Replay.Change) -> Void = { _ in }
+    ) throws(RecoveryError) -> (file: DatabaseFile, revision: Int64) {
         var index: UInt64 = 0
         var revision: Int64 = 1
         switch self.plan.base {
@@ -22,15 +24,14 @@ struct Materialize {
                 (index, revision) = (database.index, database.revision)
             }
         }
-        if let log = self.plan.log, let last = self.plan.entries?.upperBound, last > index, self.isReplay {
-            var stream = EntryStream(self.evidence, log.parts, after: index, disk: self.disk)
-            let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-            let disputed = DisputedTransactions(
-                self.evidence, log.parts, releases: self.plan.request.sourceReleases, disk: self.disk)
-            let replayer = try StoreReplay(
-                path, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, keepsHistory: self.keepsHistory)
-            _ = try Replay(replayer: replayer, goal: self.plan.goal, last: last, progress: self.progress).run(&stream)
-            revision = replayer.revision
+        if let last = self.plan.entries?.upperBound, last > index, self.isReplay {
+            let replay = Replay(
+                database: path, evidence: self.evidence, plan: self.plan, disk: self.disk, progress: self.progress)
+            let outcome = try replay.run(to: self.plan.goal, watching: keys) { change in
+                onChange(change)
+                return true
+            }
+            revision = outcome.revision
         }
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) else {
             throw RecoveryError(.disk, path, "the database is gone")

@@ -1,76 +1,116 @@
 internal import EtcdWire
+internal import Platform
 internal import WALArchive
 
-/// A store over a database file, that applies log entries to it as a member does.
-protocol Replayer: AnyObject {
-    var revision: Int64 { get }
-    /// - Parameter content: What the entry says; nil when that cannot be read.
-    func apply(_ entry: RaftEntry, _ content: EntryContent?) throws(RecoveryError)
-    /// Makes durable what was applied.
-    func commit() throws(RecoveryError)
-    /// Ends the replayer's use, and gives up what was applied since the last commit.
-    func close() throws(RecoveryError)
-}
-
-/// Applies entries up to a goal. It ends between two entries, so that no transaction is cut.
+/// Applies the entries of the chosen WAL to a database file, as a member does, in bounded memory. Every call blocks.
+///
+/// A run starts after the last entry that the database has, and ends between two entries with everything committed. The file
+/// is the only state, so a run that was stopped is resumed by running again, with the same goal or a later one.
 struct Replay {
-    /// Entries after which what was applied is made durable.
-    private static let batch = 10_000
-
-    let replayer: any Replayer
-    let goal: BaseChoice.Goal
-    /// The last entry there is.
-    let last: UInt64
-    let progress: ProgressReport?
-
-    struct Outcome {
-        /// The last entry applied; 0 where there was none.
-        var index: UInt64 = 0
-        var term: UInt64 = 0
-        /// Of the last request that had one.
-        var requestID: UInt64 = 0
-        /// The last entry that made a revision; 0 where there was none.
-        var lastWrite: UInt64 = 0
-        /// Whether an entry beyond the goal was met.
-        var isStopped = false
+    /// What one revision did to the watched keys.
+    struct Change {
+        var revision: Int64
+        /// The entry that made the revision.
+        var index: UInt64
+        var events: [WatchEvent]
     }
 
-    func run(_ stream: inout EntryStream) throws(RecoveryError) -> Outcome {
-        var outcome = Outcome()
-        var pending = 0
-        let start = stream.next
-        while true {
-            if case .index(let index) = self.goal, stream.next > index { break }
+    /// Why a run ended.
+    enum Ending {
+        /// The next entry is beyond the goal.
+        case goal
+        /// The WAL has no more entries. The goal may or may not have been reached.
+        case endOfLog
+        /// The caller asked for it after a change.
+        case stopped
+    }
+
+    struct Outcome {
+        var ending = Ending.endOfLog
+        /// The revision of the database afterwards.
+        var revision: Int64
+        /// The last entry that this run applied; 0 if there was none.
+        var index: UInt64 = 0
+        var term: UInt64 = 0
+        /// The ID of the last request that had one.
+        var requestID: UInt64 = 0
+        /// The last entry that made a revision; 0 if there was none.
+        var lastWrite: UInt64 = 0
+        /// Which logs the entries were read from.
+        var origins: [EntryStream.Origin] = []
+        /// How entries were decided that etcd versions disagree about: a sentence each.
+        var notes: [String] = []
+    }
+
+    /// The path of the database. It is created if it does not exist.
+    let database: String
+    let evidence: RestoreEvidence
+    let plan: RestorePlan
+    let disk: any Disk
+    let progress: ProgressReport?
+    /// How many bytes of rows a transaction holds in memory before it is committed.
+    var batchBytes = 8 << 20
+
+    /// - Parameters:
+    ///   - keys: The keys whose changes are reported; nil for none.
+    ///   - shouldContinue: Receives each change up to the goal, in order, including those that a later compaction removes.
+    func run(
+        to goal: BaseChoice.Goal, watching keys: KeyRange? = nil, shouldContinue: (Change) -> Bool = { _ in true }
+    ) throws(RecoveryError) -> Outcome {
+        let parts = self.plan.log?.parts ?? []
+        let staleRevokes = StaleRevokes(self.evidence, parts, disk: self.disk)
+        let disputed = DisputedTransactions(self.evidence, parts, releases: self.plan.request.sourceReleases, disk: self.disk)
+        let store = try StoreReplay(
+            self.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
+        if let keys { store.watch(keys) }
+        var stream = EntryStream(self.evidence, parts, after: store.appliedIndex, disk: self.disk)
+        var outcome = Outcome(revision: store.revision)
+        while outcome.ending == .endOfLog {
+            if case .index(let index) = goal, stream.next > index {
+                outcome.ending = .goal
+                break
+            }
             guard let entry = try stream.nextEntry() else { break }
-            let (content, before) = (try? EntryContent(entry), self.replayer.revision)
-            if case .revision(let revision) = self.goal, self.replayer.revision >= revision, content?.mayWrite ?? true {
-                try self.replayer.commit()
-                pending = 0
-                try self.replayer.apply(entry, content)
-                if self.replayer.revision > revision {
-                    try self.replayer.close()
-                    outcome.isStopped = true
-                    return outcome
-                }
-            } else {
-                try self.replayer.apply(entry, content)
+            let content = try? EntryContent(entry)
+            guard try self.apply(entry, content, to: store, upTo: goal) else {
+                outcome.ending = .goal
+                break
             }
             outcome.index = entry.index
             outcome.term = entry.term
-            if self.replayer.revision > before { outcome.lastWrite = entry.index }
+            if store.revision > outcome.revision { outcome.lastWrite = entry.index }
+            outcome.revision = store.revision
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
-            pending += 1
-            if pending >= Self.batch {
-                try self.replayer.commit()
-                pending = 0
-                self.progress?(
-                    RecoveryProgress(
-                        .replaying, stream.file, done: Int64(clamping: entry.index - start),
-                        total: Int64(clamping: self.last - start + 1)))
+            let events = try store.takeEvents()
+            if !events.isEmpty, !shouldContinue(Change(revision: store.revision, index: entry.index, events: events)) {
+                outcome.ending = .stopped
+            }
+            if store.isBatchFull {
+                try store.commit()
+                let last = self.plan.entries?.upperBound ?? 0
+                self.progress?(RecoveryProgress(.replaying, stream.file, done: Int64(entry.index), total: Int64(last)))
             }
         }
-        try self.replayer.commit()
-        try self.replayer.close()
+        // Otherwise the store holds one entry too many, and everything before that entry is committed.
+        if store.revision == outcome.revision { try store.commit() }
+        try store.close()
+        outcome.origins = stream.origins
+        outcome.notes = staleRevokes.notes + disputed.notes
         return outcome
+    }
+
+    /// - Returns: False if the entry made a revision beyond the goal. The store must then be closed without a commit.
+    private func apply(
+        _ entry: RaftEntry, _ content: EntryContent?, to store: StoreReplay, upTo goal: BaseChoice.Goal
+    ) throws(RecoveryError) -> Bool {
+        guard case .revision(let revision) = goal, store.revision >= revision, content?.mayWrite ?? true else {
+            try store.apply(entry, content)
+            return true
+        }
+        // Only applying a request shows whether it writes.
+        let before = store.revision
+        try store.commit()
+        try store.apply(entry, content)
+        return store.revision == before
     }
 }

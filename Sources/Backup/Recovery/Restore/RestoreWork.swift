@@ -180,20 +180,17 @@ struct RestoreWork {
             if let log = self.plan.log { try self.describeTime(log, 0, last: self.report.index) }
             return facts?.hashKV
         }
-        var stream = EntryStream(self.evidence, log.parts, after: self.report.index, disk: self.disk)
-        let staleRevokes = StaleRevokes(self.evidence, log.parts, disk: self.disk)
-        let disputed = DisputedTransactions(self.evidence, log.parts, releases: self.request.sourceReleases, disk: self.disk)
-        let replayer = try StoreReplay(self.writer.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed)
-        let replay = Replay(replayer: replayer, goal: self.plan.goal, last: entries.upperBound, progress: self.progress)
-        let outcome = try replay.run(&stream)
-        if case .revision(let revision) = self.plan.goal, !outcome.isStopped {
+        let replay = Replay(
+            database: self.writer.database, evidence: self.evidence, plan: self.plan, disk: self.disk, progress: self.progress)
+        let outcome = try replay.run(to: self.plan.goal)
+        if case .revision(let revision) = self.plan.goal, outcome.ending == .endOfLog {
             // All was read and the revision not passed: it is the last, or damage or the log's end came before it.
             try self.plan.checkDamage(self.evidence)
-            if replayer.revision < revision { return try self.rewindInstead(revision) }
+            if outcome.revision < revision { return try self.rewindInstead(revision) }
         }
         self.lastWrite = max(self.lastWrite, outcome.lastWrite)
-        self.report.notes += staleRevokes.notes + disputed.notes
-        self.describe(stream, outcome, entries.upperBound, commit: log.commit)
+        self.report.notes += outcome.notes
+        self.describe(outcome, entries.upperBound, commit: log.commit)
         try self.describeTime(log, outcome.requestID, last: entries.upperBound)
         return nil
     }
@@ -213,12 +210,12 @@ struct RestoreWork {
         return try self.rewind(self.evidence.databases[index])
     }
 
-    private mutating func describe(_ stream: EntryStream, _ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
+    private mutating func describe(_ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
         if outcome.index > 0 {
             self.report.index = outcome.index
             self.report.term = outcome.term
         }
-        for origin in stream.origins where origin.first <= outcome.index {
+        for origin in outcome.origins where origin.first <= outcome.index {
             let entries = origin.first...min(origin.last, outcome.index)
             self.report.parts.append(
                 .init(

@@ -3,28 +3,31 @@ internal import EtcdWire
 internal import Platform
 internal import Store
 
-/// The store as a replayer: what members run, over a copy of one's database.
-final class StoreReplay: Replayer {
+/// The store that members run, over a copy of a database, for a ``Replay``.
+final class StoreReplay {
+    /// How many rows a compaction removes before the size of the batch is checked again.
+    private static let compactionStep = 16
+
     private let path: String
-    private let backend: BoltBackend
+    private let backend: BatchBackend
     private let staleRevokes: StaleRevokes
     private let disputed: DisputedTransactions
-    private let keepsHistory: Bool
+    private let batchBytes: Int
     private var store: Store
 
     /// - Parameters:
-    ///   - path: The database; made where it is not there.
-    ///   - keepsHistory: Whether to leave out compactions, to look at what they would remove.
+    ///   - path: The database. It is created if it does not exist.
+    ///   - batchBytes: See ``Replay/batchBytes``.
     init(
-        _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, keepsHistory: Bool = false
+        _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, batchBytes: Int
     ) throws(RecoveryError) {
         self.path = path
         self.staleRevokes = staleRevokes
         self.disputed = disputed
-        self.keepsHistory = keepsHistory
+        self.batchBytes = batchBytes
         let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk) }
         do throws(StoreError) {
-            self.backend = try BoltBackend(database)
+            self.backend = BatchBackend(try BoltBackend(database))
             // Members accepted these entries, whatever their limits were. `disputed` applies the newer rules.
             self.store = try Store(backend: self.backend, options: .init(maximumTxnOps: .max, checksAllOfTxn: false))
         } catch {
@@ -33,10 +36,32 @@ final class StoreReplay: Replayer {
     }
 
     var revision: Int64 { self.store.revision }
+    var appliedIndex: UInt64 { self.store.appliedIndex }
+    /// Whether it is time to commit.
+    var isBatchFull: Bool { self.backend.pendingBytes >= self.batchBytes }
 
+    /// Collects the changes of these keys from now on, for ``takeEvents()``.
+    func watch(_ keys: KeyRange) {
+        var request = WatchCreateRequest()
+        request.key = keys.start
+        request.rangeEnd = keys.end ?? [0]
+        _ = self.store.createWatch(request)
+    }
+
+    /// The changes of the watched keys since the last call.
+    func takeEvents() throws(RecoveryError) -> [WatchEvent] {
+        var events: [WatchEvent] = []
+        do throws(StoreError) {
+            while self.store.hasWatchResponses { events += try self.store.nextWatchResponses().flatMap(\.events) }
+        } catch {
+            throw RecoveryError(.damaged, self.path, error.message)
+        }
+        return events
+    }
+
+    /// - Parameter content: The decoded entry; nil if it cannot be decoded.
     func apply(_ entry: RaftEntry, _ content: EntryContent?) throws(RecoveryError) {
         var content = content
-        if self.keepsHistory, case .request(let request)? = content, case .compaction = request.operation { content = .nothing }
         if case .request(let request)? = content, case .leaseRevoke(let revoke) = request.operation,
             self.store.isRefusedByOlderReleases(request),
             try self.staleRevokes.isRefused(revoke.id, at: entry.index)
@@ -46,7 +71,12 @@ final class StoreReplay: Replayer {
         if case .request(let request)? = content, try self.disputed.isRejected(request, at: entry.index, by: self.store) {
             content = .nothing
         }
-        let result = content.map { self.store.apply(entry, $0, uptime: .zero) } ?? self.store.apply(entry, uptime: .zero)
+        // No client waits for a response, and that of one request can be as large as the database.
+        var reads = ResponseReads(.nothing)
+        let result =
+            if let content { self.store.apply(entry, content, uptime: .zero, reads: &reads) } else {
+                self.store.apply(entry, uptime: .zero)
+            }
         guard case .failure(let error) = result else { return }
         if error.isFatal { throw RecoveryError(.damaged, self.path, "entry \(entry.index): \(error.message)") }
         // A request that a member refused is refused here too; but one that is not understood was carried out there.
@@ -58,17 +88,73 @@ final class StoreReplay: Replayer {
         }
     }
 
+    /// Finishes any compaction, and makes everything durable. A large compaction takes several transactions.
     func commit() throws(RecoveryError) {
+        while self.store.isCompacting {
+            do throws(StoreError) { try self.store.compactionStep(limit: Self.compactionStep) } catch {
+                throw RecoveryError(.damaged, self.path, error.message)
+            }
+            if self.store.isCompacting, self.isBatchFull { try self.commitBatch() }
+        }
+        try self.commitBatch()
+    }
+
+    private func commitBatch() throws(RecoveryError) {
         do throws(StoreError) {
-            try self.store.finishCompaction()
             try self.store.prepareCommit()
             try self.backend.commit()
         } catch {
-            throw RecoveryError(.damaged, self.path, error.message)
+            // A full disk must not make the backups look damaged.
+            throw RecoveryError(.disk, self.path, error.message)
         }
     }
 
+    /// Discards what was applied since the last commit.
     func close() throws(RecoveryError) {
-        do throws(StoreError) { try self.backend.close() } catch { throw RecoveryError(.disk, self.path, error.message) }
+        do throws(StoreError) { try self.backend.bolt.close() } catch { throw RecoveryError(.disk, self.path, error.message) }
+    }
+}
+
+/// A backend that estimates how much memory its open transaction holds.
+private final class BatchBackend: Backend {
+    /// Bytes that a changed row takes besides its key and value.
+    private static let rowOverhead = 128
+
+    let bolt: BoltBackend
+    private(set) var pendingBytes = 0
+
+    init(_ bolt: BoltBackend) {
+        self.bolt = bolt
+    }
+
+    func commit() throws(StoreError) {
+        try self.bolt.commit()
+        self.pendingBytes = 0
+    }
+
+    func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
+        self.pendingBytes += Self.rowOverhead + key.count + value.count
+        try self.bolt.put(key, value, in: bucket)
+    }
+
+    /// Removing a row copies its page into memory. The row and the one after it stand for that page.
+    func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
+        var (rows, bytes) = (0, Self.rowOverhead)
+        try self.bolt.forEach(in: bucket, from: key, to: nil) { (_, value) throws(StoreError) in
+            bytes += value.byteCount
+            rows += 1
+            return rows < 2
+        }
+        self.pendingBytes += bytes
+        try self.bolt.remove(key, in: bucket)
+    }
+
+    func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? { try self.bolt.value(key, in: bucket) }
+
+    func forEach(
+        in bucket: Bucket, from start: [UInt8], to end: [UInt8]?,
+        _ body: (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
+    ) throws(StoreError) {
+        try self.bolt.forEach(in: bucket, from: start, to: end, body)
     }
 }

@@ -1,0 +1,138 @@
+import Domain
+import EtcdWire
+import Mutations
+import Platform
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Recovery
+
+@Suite("A replay is a stream")
+struct StreamingReplayTests {
+    /// What was written to the database of a restore.
+    private final class DatabaseWrites: Sendable {
+        struct Counts {
+            /// The highest offset.
+            var extent: Int64 = 0
+            /// The most bytes between two syncs, which a transaction held in memory.
+            var largestBatch: Int64 = 0
+            var batch: Int64 = 0
+        }
+
+        let counts = Mutex(Counts())
+
+        func observing(_ disk: any Disk) -> ObservedDisk {
+            ObservedDisk(disk) { access in
+                self.counts.withLock { counts in
+                    switch access {
+                    case .write(let path, let bytes) where path.hasSuffix("/member/snap/db"):
+                        counts.extent = max(counts.extent, bytes.upperBound)
+                        counts.batch += Int64(bytes.count)
+                        counts.largestBatch = max(counts.largestBatch, counts.batch)
+                    case .sync(let path) where path.hasSuffix("/member/snap/db"): counts.batch = 0
+                    default: break
+                    }
+                }
+            }
+        }
+    }
+
+    /// A replay of a member's whole WAL into `/db`.
+    private static func replay(of wal: String, on disk: any Disk) throws -> Replay {
+        let evidence = try RestoreEvidence([wal], disk: disk, progress: nil)
+        let plan = try RestorePlan(RestoreRequest(from: [wal], to: ""), evidence)
+        return Replay(database: "/db", evidence: evidence, plan: plan, disk: disk, progress: nil)
+    }
+
+    @Test("A transaction is bounded by bytes, however few entries it has")
+    func largeValues() async throws {
+        let directory = try TemporaryDirectory()
+        let backups = try await ScriptedBackups(in: directory.path, disk: RealDisk(), segmentBytes: 4 << 20)
+        for number in 0..<100 { try backups.put("k\(number)", bytes: 200_000) }
+        let writes = DatabaseWrites()
+        let request = RestoreRequest(from: [backups.path], to: "\(directory.path)/out")
+        #expect(try Restore.resolve(request, disk: writes.observing(RealDisk())).revision == 102)
+        let counts = writes.counts.withLock { $0 }
+        #expect(counts.extent > 20_000_000 && counts.largestBatch < 10 << 20, "\(counts)")
+    }
+
+    @Test("The search for a deletion needs space for the database, not for everything written since the snapshot")
+    func deletionSearch() async throws {
+        let directory = try TemporaryDirectory()
+        let backups = try await ScriptedBackups(in: directory.path, disk: RealDisk(), segmentBytes: 4 << 20)
+        try backups.commit(.deleteRange(DeleteRangeRequest(key: Array("first".utf8))))
+        // 24 MB of updates to 1 MB of values. The compactions remove the tombstone too.
+        for round in 1...24 as ClosedRange<Int64> {
+            for number in 0..<5 { try backups.put("k\(number)", bytes: 200_000) }
+            try backups.commit(.compaction(CompactionRequest(revision: 3 + round * 5)))
+        }
+        let writes = DatabaseWrites()
+        let request = RestoreRequest(from: [backups.path], to: "\(directory.path)/out", target: .beforeDelete("first"))
+        #expect(try Restore.resolve(request, disk: writes.observing(RealDisk())).revision == 2)
+        #expect(writes.counts.withLock { $0.extent } < 12 << 20)
+    }
+
+    @Test("A compaction that removes many bytes is committed in batches too")
+    func largeCompaction() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        for _ in 0..<100 { try backups.put("k", bytes: 5000) }
+        try backups.commit(.compaction(CompactionRequest(revision: 102)))
+        let syncs = Atomic(0)
+        let observed = ObservedDisk(disk) { if case .sync = $0 { syncs.add(1, ordering: .relaxed) } }
+        var replay = try Self.replay(of: "/b/wal", on: observed)
+        replay.batchBytes = 100_000
+        #expect(try replay.run(to: .index(backups.index - 1)).revision == 102)
+        syncs.store(0, ordering: .relaxed)
+        #expect(try replay.run(to: .latest).index == backups.index)
+        // Each commit syncs twice.
+        #expect(syncs.load(ordering: .relaxed) >= 2 * 5)
+        let facts = try #require(try Inspect.run("/db", disk: disk).facts.database)
+        #expect(facts.rows == 2 && !facts.isCompacting && facts.findings == [])
+    }
+
+    @Test("Stopped after each change and resumed, it reports the same changes and makes the same data", arguments: 1...4)
+    func stopAndResume(seed: Int) throws {
+        let made = try Fabricated(seed: UInt64(seed), steps: 80, applied: 0)
+        let last = try #require(made.hashes[UInt64(made.entries.count)])
+        let everything = KeyRange(prefix: [])
+        var replay = try Self.replay(of: "/m/member/wal", on: made.disk)
+        replay.batchBytes = 1000
+        var whole: [Replay.Change] = []
+        _ = try replay.run(to: .latest, watching: everything) { change in
+            whole.append(change)
+            return true
+        }
+        #expect(whole.map(\.revision) == Array(2...last.header.revision), "seed \(seed)")
+        #expect(whole.allSatisfy { made.hashes[$0.index]?.header.revision == $0.revision }, "seed \(seed)")
+
+        try made.disk.remove("/db")
+        var steps: [Replay.Change] = []
+        for goal in [.revision(last.header.revision / 2), .latest] as [BaseChoice.Goal] {
+            var outcome: Replay.Outcome
+            repeat {
+                outcome = try replay.run(to: goal, watching: everything) { change in
+                    steps.append(change)
+                    return false
+                }
+                #expect(outcome.revision == steps.last?.revision, "seed \(seed)")
+            } while outcome.ending == .stopped
+            if case .revision(let revision) = goal { #expect(outcome.revision == revision, "seed \(seed)") }
+        }
+        #expect(steps.map(\.events) == whole.map(\.events), "seed \(seed)")
+        #expect(try Verify.run("/db", disk: made.disk).hashKV == last.hash, "seed \(seed)")
+    }
+
+    @Test("A full disk during a replay is not damage")
+    func fullDisk() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        for _ in 0..<10 { try backups.put("k", bytes: 50_000) }
+        disk.setCapacity(disk.usedBytes + 200_000)
+        let error = #expect(throws: RecoveryError.self) {
+            try Restore.resolve(RestoreRequest(from: [backups.path], to: "/out"), disk: disk)
+        }
+        #expect(error?.code == .disk && error?.file == "/out.part/member/snap/db", "\(String(describing: error))")
+    }
+}
