@@ -181,6 +181,32 @@ import Testing
         #expect(self.bucket.reads.count == 2)
     }
 
+    @Test("Of closed files, the last snapshot and the most recently used others are kept")
+    func closedFilesAreEvicted() throws {
+        let files = FetchedFiles(ScratchBlocks("/scratch", self.real), keeps: nil, maxBlocks: 2)
+        for name in ["a.snapshot", "b.snapshot"] { self.bucket.fill(name, Self.bytes(2 << 20 + 1)) }
+        for number in 0..<6 { self.bucket.fill("\(number).wal", Self.bytes(5000)) }
+        /// Whether any of it had to be fetched.
+        func read(_ name: String) throws -> Bool {
+            let (file, before) = (
+                files.open(try #require(try self.bucket.stat(name)), of: self.bucket), self.bucket.reads.count
+            )
+            defer { files.close(file) }
+            for block in 0...file.size >> 20 { _ = try file.read(block, at: 0, count: 1, ahead: 1, path: name) }
+            return self.bucket.reads.count > before
+        }
+        #expect(try read("a.snapshot"))
+        let open = files.open(try #require(try self.bucket.stat("0.wal")), of: self.bucket)
+        for number in 0..<6 { #expect(try read("\(number).wal")) }
+        #expect(try !read("a.snapshot") && !read("4.wal") && !read("5.wal") && !read("0.wal"))
+        #expect(try read("1.wal"))
+        files.close(open)
+        // The next snapshot takes the place of the one before it.
+        let used = self.real.usedBytes
+        #expect(try read("b.snapshot") && self.real.usedBytes <= used + 1 << 20)
+        #expect(try read("a.snapshot"))
+    }
+
     @Test func roomIsUsedAgain() throws {
         let blocks = ScratchBlocks("/scratch", self.real)
         let places = try [1, 2, 3].map { try blocks.keep([$0], for: "x") }

@@ -1,5 +1,8 @@
+import Backups
+import Dispatch
 import Domain
 import EtcdWire
+import FakeBackupStore
 import Mutations
 import Platform
 import Synchronization
@@ -122,6 +125,71 @@ struct StreamingReplayTests {
         }
         #expect(steps.map(\.events) == whole.map(\.events), "seed \(seed)")
         #expect(try Verify.run("/db", disk: made.disk).hashKV == last.hash, "seed \(seed)")
+    }
+
+    /// A copy of a store in a bucket.
+    private static func bucket(of backups: ScriptedBackups, on disk: any Disk) throws -> MemoryFiles {
+        let (directory, bucket) = (DirectoryFiles(path: backups.path, disk: disk), MemoryFiles(uri: "s3://bucket"))
+        for file in try directory.list("") {
+            try bucket.put(file.name, try directory.read(file.name, at: 0, count: Int(file.size)), if: .always)
+        }
+        return bucket
+    }
+
+    @Test("Downloads are discarded, and a restore downloads a long WAL twice", arguments: [false, true])
+    func longArchive(verifies: Bool) async throws {
+        let (directory, memory) = (try TemporaryDirectory(), SimulatedDisk(seed: 1))
+        let backups = try await ScriptedBackups(in: "/b", disk: memory, segmentBytes: 5000)
+        // Each segment takes a block of the scratch file.
+        for _ in 0..<200 { try backups.put("k", bytes: 5000) }
+        let bucket = try Self.bucket(of: backups, on: memory)
+        let downloads = Mutex<[String: Int]>([:])
+        let extent = Atomic<Int64>(0)
+        bucket.fail { operation, name in
+            if operation == .read, name.hasSuffix(".wal") { downloads.withLock { $0[name, default: 0] += 1 } }
+            return nil
+        }
+        let local = ObservedDisk(RealDisk()) { access in
+            guard case .write(let path, let bytes) = access, path.contains("fetched") else { return }
+            extent.max(bytes.upperBound, ordering: .relaxed)
+        }
+        let disk = BackupDisk(local, stores: OnlyStore(only: bucket), scratch: directory.path, keeps: nil)
+        if verifies {
+            let source = try #require(try BackupSource(store: "s3://bucket", disk: disk))
+            let result = try StoreVerification(source, scratch: "\(directory.path)/out", disk: disk)
+            #expect(result.problems == [] && result.ends["abc"]?.revision == 202)
+        } else {
+            let request = RestoreRequest(from: ["s3://bucket"], to: "\(directory.path)/out")
+            #expect(try Restore.resolve(request, disk: disk).revision == 202)
+            // The last one is verified first.
+            #expect(downloads.withLock { $0.values.count { $0 > 2 } } <= 1)
+        }
+        let usedMiB = extent.load(ordering: .relaxed) >> 20
+        #expect(usedMiB > 100 && usedMiB < 150)
+    }
+
+    @Test("The next segments are downloaded while the reader waits for the current one")
+    func prefetch() async throws {
+        let memory = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: memory, segmentBytes: 5000)
+        for _ in 0..<8 { try backups.put("k", bytes: 5000) }
+        let names = try backups.segments().map { String($0.dropFirst(backups.path.count + 1)) }
+        let bucket = try Self.bucket(of: backups, on: memory)
+        let started = DispatchSemaphore(value: 0)
+        let overlaps = Atomic(0)
+        bucket.fail { operation, name in
+            guard operation == .read, let position = names.firstIndex(of: name) else { return nil }
+            if (1...SegmentPrefetcher.depth).contains(position) { started.signal() }
+            for _ in 0..<SegmentPrefetcher.depth where position == 0 && started.wait(timeout: .now() + 20) == .success {
+                overlaps.add(1, ordering: .relaxed)
+            }
+            return nil
+        }
+        let disk = BackupDisk(memory, stores: OnlyStore(only: bucket), scratch: "/scratch", keeps: nil)
+        let report = try await onOwnThread {
+            try Restore.resolve(RestoreRequest(from: ["s3://bucket"], to: "/out"), disk: disk)
+        }
+        #expect(report.revision == 10 && overlaps.load(ordering: .relaxed) == SegmentPrefetcher.depth)
     }
 
     @Test("A full disk during a replay is not damage")

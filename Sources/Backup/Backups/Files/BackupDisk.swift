@@ -6,9 +6,12 @@ internal import Synchronization
 /// passes on. So whatever takes a path takes the URI of a file, or of a directory, in a bucket.
 ///
 /// In a bucket, a directory is what has files below it. Nothing there can be changed through this disk. What was fetched is
-/// kept in a file of the disk that has no name, so that memory stays small and each byte is fetched once, however often and by
-/// how many it is read.
+/// kept in a file of the disk that has no name, so that memory stays small. Each byte of an open file is fetched once, however
+/// often and by how many it is read. Of closed files, the last snapshot of each store and 128 MiB of others are kept.
 public struct BackupDisk: Disk {
+    /// The unit of downloads, in bytes.
+    package static let blockSize = ScratchBlocks.size
+
     private let disk: any Disk
     private var stores: any BackupStores
     private let fetched: FetchedFiles
@@ -17,8 +20,8 @@ public struct BackupDisk: Disk {
     private var opensListed = false
 
     /// - Parameters:
-    ///   - scratch: A directory of the disk, made where it is needed, with room for all that is read.
-    ///   - keeps: For how long what was fetched is kept after its file was closed. Nil for as long as this disk is there, as
+    ///   - scratch: A directory of the disk, made where it is needed, with room for a snapshot and 200 MiB.
+    ///   - keeps: For how long, at most, what was fetched is kept after its file was closed. Nil for no time limit, as
     ///     suits a command: then a directory, too, stays as it was when it was first looked at, and is listed once.
     public init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
         self.disk = disk

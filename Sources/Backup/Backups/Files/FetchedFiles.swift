@@ -3,7 +3,11 @@ internal import Glibc
 internal import Platform
 internal import Synchronization
 
-/// The files of stores that are open, or were a moment ago, with what was fetched of them. All that open one file share it.
+/// The downloads of files that are open or were closed recently. All who open one file share its download.
+///
+/// Open files are always kept. Of closed ones, it keeps the snapshot that was opened last in each store, because a restore
+/// opens that several times, and the most recently used others up to a limit. So the scratch space does not grow with the
+/// amount that is read.
 final class FetchedFiles: Sendable {
     private struct Key: Hashable {
         var path: String
@@ -19,38 +23,75 @@ final class FetchedFiles: Sendable {
 
     private struct State {
         var entries: [Key: Entry] = [:]
+        /// The closed files that take scratch space, least recently used first.
+        var closed: [(key: Key, blocks: Int)] = []
+        /// The snapshot that was opened last, by the URI of its store.
+        var snapshots: [String: Key] = [:]
         /// Whether a thread will look for what nobody needs any more.
         var isWatched = false
+
+        /// Removes closed files until the rest is within the limit.
+        /// - Returns: The removed files, to be released outside of the lock.
+        mutating func evict(keeping maxBlocks: Int) -> [FetchedFile] {
+            let spared = Set(self.snapshots.values)
+            let candidates = self.closed.filter { !spared.contains($0.key) }
+            var blocks = candidates.reduce(0) { $0 + $1.blocks }
+            var evicted: [FetchedFile] = []
+            for candidate in candidates where blocks > maxBlocks {
+                blocks -= candidate.blocks
+                if let file = self.remove(candidate.key) { evicted.append(file) }
+            }
+            return evicted
+        }
+
+        mutating func remove(_ key: Key) -> FetchedFile? {
+            guard let file = self.entries.removeValue(forKey: key)?.file else { return nil }
+            self.closed.removeAll { $0.key == key }
+            if self.snapshots[file.files.uri] == key { self.snapshots[file.files.uri] = nil }
+            return file
+        }
     }
 
     private let scratch: ScratchBlocks
     private let keeps: Duration?
+    private let maxBlocks: Int
     private let state = Mutex(State())
 
-    init(_ scratch: ScratchBlocks, keeps: Duration?) {
+    /// - Parameter maxBlocks: How many blocks of closed files are kept, besides the last snapshot of each store.
+    init(_ scratch: ScratchBlocks, keeps: Duration?, maxBlocks: Int = 128) {
         self.scratch = scratch
         self.keeps = keeps
+        self.maxBlocks = maxBlocks
     }
 
     func open(_ file: BackupFile, of files: any BackupFiles) -> FetchedFile {
         let key = Key(path: "\(files.uri)/\(file.name)", tag: file.tag)
-        return self.state.withLock { state in
+        // Snapshots of other tools have any name. A small one is cheap to download again.
+        let isSnapshot = file.size > Int64(self.maxBlocks / 4) * ScratchBlocks.size && !file.name.hasSuffix(".wal")
+        let (opened, evicted) = self.state.withLock { state in
             var entry =
                 state.entries[key] ?? Entry(file: FetchedFile(file, of: files, self.scratch), closedAt: ContinuousClock.now)
             entry.readers += 1
             state.entries[key] = entry
-            return entry.file
+            if !entry.file.isSmall { state.closed.removeAll { $0.key == key } }
+            if isSnapshot { state.snapshots[files.uri] = key }
+            return (entry.file, isSnapshot ? state.evict(keeping: self.maxBlocks) : [])
         }
+        withExtendedLifetime(evicted) {}
+        return opened
     }
 
     func close(_ file: FetchedFile) {
         let key = Key(path: "\(file.files.uri)/\(file.file.name)", tag: file.file.tag)
-        let needsWatch = self.state.withLock { state in
+        let (needsWatch, evicted) = self.state.withLock { state -> (Bool, [FetchedFile]) in
             state.entries[key]?.readers -= 1
             state.entries[key]?.closedAt = ContinuousClock.now
             defer { state.isWatched = true }
-            return !state.isWatched
+            guard state.entries[key]?.readers == 0, !file.isSmall else { return (!state.isWatched, []) }
+            state.closed.append((key, max(1, file.keptBlocks)))
+            return (!state.isWatched, state.evict(keeping: self.maxBlocks))
         }
+        withExtendedLifetime(evicted) {}
         if needsWatch, let keeps { self.watch(keeps) }
     }
 
@@ -72,7 +113,7 @@ final class FetchedFiles: Sendable {
                 let limit = entry.value.file.isSmall ? time * 288 : time
                 return entry.value.readers == 0 && now - entry.value.closedAt >= limit
             }
-            for key in old.keys { state.entries[key] = nil }
+            for key in old.keys { _ = state.remove(key) }
             state.isWatched = !state.entries.isEmpty
             return (old.values.map(\.file), state.isWatched)
         }
@@ -118,6 +159,9 @@ final class FetchedFile: Sendable {
 
     /// Whether it is kept in memory.
     var isSmall: Bool { self.size <= 4096 }
+
+    /// How many blocks of the scratch file it takes.
+    var keptBlocks: Int { self.blocks.withLock { $0.kept.count } }
 
     /// Reads a part of one block.
     /// - Parameter ahead: How many blocks to fetch, where this one is not there.

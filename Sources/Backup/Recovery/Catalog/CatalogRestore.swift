@@ -5,8 +5,8 @@ internal import WALArchive
 
 /// Restores from backups along the path that the catalog offers.
 ///
-/// The files of a path are verified before they are used. Damage goes into the catalog, which then offers another path, such as
-/// an older snapshot and more of the archive. A path that ends short of its target is taken only if the request allows that.
+/// The files of a path are checked before they are replayed. Damage goes into the catalog, which then offers another path, such
+/// as an older snapshot and more of the archive. A path that ends short of its target is taken only if the request allows that.
 struct CatalogRestore {
     /// Runs a request whose files are chosen.
     typealias Work<Value> = (RestoreRequest, any Disk) throws(RecoveryError) -> Value
@@ -90,7 +90,11 @@ struct CatalogRestore {
                 failed.append((path, error))
                 continue
             }
-            if try self.reader.verify(path, checksHash: !self.request.skipsHashCheck) { continue }
+            // Only reading shows where the last segment ends. The restore checks the other segments when it reads them first,
+            // which saves a download of the whole WAL.
+            var ends = path
+            ends.segments = Array(path.segments.suffix(1))
+            if try self.reader.verify(ends, checksHash: !self.request.skipsHashCheck) { continue }
             var request = try self.request(along: path, to: target)
             request.chosen?.missingIdentity = failed.map(\.error).first { $0.code == .needsIdentity }
             request.deletedAt = deletedAt
@@ -103,6 +107,7 @@ struct CatalogRestore {
             do throws(RecoveryError) {
                 return try work(request, self.reader.inventory.disk)
             } catch {
+                if error.needsVerification, try self.reader.verify(path.segments) { continue }
                 if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
                     try self.reader.reject(snapshot, error)
                     continue

@@ -39,7 +39,8 @@ struct RestoreEvidence {
     /// Members that entries of the logs are about.
     private var joined: Set<UInt64> = []
 
-    /// - Parameter backups: Files of a backup store, which were verified.
+    /// - Parameter backups: Files of a backup store.
+    /// - Throws: With ``RecoveryError/needsVerification``, if anything is wrong with segments that were only listed.
     init(
         _ paths: [String], backups: RecoveryPath? = nil, disk: any Disk, progress: ProgressReport?
     ) throws(RecoveryError) {
@@ -57,7 +58,13 @@ struct RestoreEvidence {
             segments = segments.dropFirst(part.count)
             self.cataloged.insert(self.sources.count)
             let readable = part.filter { $0.last > $0.after || $0.damage == nil }
-            try self.add(RecoverySource(archive: directory), segments: readable, disk, progress)
+            do throws(RecoveryError) {
+                try self.add(RecoverySource(archive: directory), segments: readable, disk, progress)
+            } catch {
+                var error = error
+                error.needsVerification = !error.isStoreAway && readable.contains { !$0.isVerified }
+                throw error
+            }
         }
         for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
     }
@@ -110,7 +117,7 @@ struct RestoreEvidence {
             self.joined.insert(change.nodeID)
         }
         if let segments {
-            self.compare(facts, with: segments)
+            try self.compare(facts, with: segments)
             // The catalog has decided what other damage to its segments means.
             for place in facts.findings.indices { facts.findings[place].isDamage = false }
             for place in facts.stretches.indices { facts.stretches[place].damage = nil }
@@ -134,12 +141,16 @@ struct RestoreEvidence {
     }
 
     /// Records the chosen segments of which fewer entries were read than the catalog had found.
-    private mutating func compare(_ facts: LogFacts, with segments: [SegmentSummary]) {
+    /// - Throws: If a segment that was only listed is damaged, or does not have exactly the entries that the listing implies.
+    private mutating func compare(_ facts: LogFacts, with segments: [SegmentSummary]) throws(RecoveryError) {
         let read = Dictionary(facts.segments.map { ($0.path, $0.lastIndex) }, uniquingKeysWith: max)
         for segment in segments {
             let last = max(segment.after, read[segment.path] ?? 0)
-            guard last < segment.last else { continue }
             let damage = facts.findings.first { $0.isDamage && $0.file == segment.path }
+            guard segment.isVerified || last == segment.last && damage == nil else {
+                throw RecoveryError(.disk, segment.path, "this WAL segment differs from its listing; try again")
+            }
+            guard last < segment.last else { continue }
             let changed =
                 "this WAL segment ends at entry \(last), but held entries up to \(segment.last) when it was verified: it was "
                 + "changed while the WAL was read; try again"
@@ -151,19 +162,21 @@ struct RestoreEvidence {
     }
 
     /// Reads the time marks of a chosen segment, and records it if they end earlier than the catalog had found.
+    /// - Throws: Also if the segment was only listed, and its marks do not end with its last entry.
     private mutating func addMarks(of segment: SegmentSummary, _ disk: any Disk) throws(RecoveryError) {
         var cause = "were removed or changed while the WAL was read"
         do throws(BackupError) {
             let marks = try ArchiveDirectory(segment.directory, disk: disk).times(of: segment.name)
             self.marks += marks
-            if let last = segment.times?.upperBound, marks.contains(where: { $0.time >= last }) { return }
+            if !segment.isVerified, marks.last?.index == segment.last { return }
+            if segment.isVerified, let last = segment.times?.upperBound, marks.contains(where: { $0.time >= last }) { return }
         } catch {
             guard error.code != .unavailable else { throw RecoveryError(error) }
             cause = "can no longer be read: \(error.message)"
         }
-        guard segment.times != nil else { return }
         let error = RecoveryError(.disk, segment.path, "the timestamps of this WAL segment \(cause); try again")
-        self.missingMarks.append(Shortfall(segment: segment, error: error))
+        guard segment.isVerified else { throw error }
+        if segment.times != nil { self.missingMarks.append(Shortfall(segment: segment, error: error)) }
     }
 
     /// Reads the time marks of an archive's directory that was given as a source.

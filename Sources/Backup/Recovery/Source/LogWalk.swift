@@ -10,8 +10,12 @@ struct LogWalk {
     private let progress: ProgressReport?
     private var facts: LogFacts
     private var findings = FindingLog()
-    private var done: Int64 = 0
+    /// The position at which progress was last reported.
+    private var reported: (segment: Int, end: Int64) = (0, 0)
+    /// The bytes of all segments.
     private var total: Int64 = 0
+    /// For each segment, the bytes of all segments before it.
+    private var starts: [Int64] = []
     /// Why the next entry begins a stretch, where it does.
     private var isBroken = true
 
@@ -47,17 +51,19 @@ struct LogWalk {
             }
         for name in names {
             let path = "\(self.facts.directory)/\(name)"
-            let info = try Self.stat(path, self.disk)
+            // The decoded size takes a download of its own. Chosen segments need their size only to report progress.
+            let info = try Self.stat(path, self.disk, decodes: chosen == nil)
+            self.starts.append(self.total)
             self.facts.segments.append(
                 SegmentFacts(name: name, path: path, fileSize: info.size, modified: info.modified))
             self.total += info.size
         }
     }
 
-    private static func stat(_ path: String, _ disk: any Disk) throws(WALError) -> FileInfo {
+    private static func stat(_ path: String, _ disk: any Disk, decodes: Bool) throws(WALError) -> FileInfo {
         do throws(DiskError) {
             guard var info = try disk.stat(path) else { throw DiskError("stat", path, ENOENT) }
-            if disk is DecodingDisk { info.size = try disk.decodedSize(of: path) }
+            if decodes, disk is DecodingDisk { info.size = try disk.decodedSize(of: path) }
             return info
         } catch {
             throw WALError(error)
@@ -93,9 +99,14 @@ struct LogWalk {
         }
         var cursor = LogReader.cursor(
             self.facts.directory, segments: self.facts.segments[start..<stop].map(\.name), disk: self.disk)
+        let prefetcher = SegmentPrefetcher(self.facts.segments[start..<stop].map(\.path), disk: self.disk)
+        prefetcher.advance(to: 0)
         var current = start
         while let item = try cursor.next() {
-            while self.facts.segments[current].name != item.segment { current += 1 }
+            while self.facts.segments[current].name != item.segment {
+                current += 1
+                prefetcher.advance(to: current - start)
+            }
             self.facts.segments[current].usedBytes = item.end
             self.report(current, item.end)
             try self.process(item, of: current, visit)
@@ -120,9 +131,10 @@ struct LogWalk {
 
     private mutating func report(_ segment: Int, _ end: Int64) {
         guard let progress else { return }
-        let done = self.facts.segments[..<segment].reduce(end) { $0 + $1.fileSize }
-        guard done - self.done >= 1 << 20 else { return }
-        self.done = done
+        guard segment != self.reported.segment || end - self.reported.end >= 1 << 20 else { return }
+        self.reported = (segment, end)
+        // A compressed segment has more bytes than its file.
+        let done = self.starts[segment] + min(end, self.facts.segments[segment].fileSize)
         progress(RecoveryProgress(.reading, self.facts.directory, done: done, total: self.total))
     }
 

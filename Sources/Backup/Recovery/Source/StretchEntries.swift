@@ -7,7 +7,10 @@ struct StretchEntries {
     private let facts: LogFacts
     private let stretch: LogStretch
     private var cursor: LogCursor
-    private var segment: SegmentName?
+    private let prefetcher: SegmentPrefetcher
+    /// The segments that the cursor reads, and which of them it is in.
+    private let segments: [SegmentName]
+    private var position = 0
     /// The index of the entry that comes next.
     private(set) var next: UInt64
 
@@ -18,21 +21,27 @@ struct StretchEntries {
         self.next = index + 1
         let segments = facts.segments[stretch.segments].map(\.name)
         let first = segments.lastIndex { $0.index <= index + 1 } ?? segments.startIndex
-        self.cursor = LogReader.cursor(facts.directory, segments: Array(segments[first...]), disk: disk)
+        self.segments = Array(segments[first...])
+        self.cursor = LogReader.cursor(facts.directory, segments: self.segments, disk: disk)
+        self.prefetcher = SegmentPrefetcher(self.segments.map { "\(facts.directory)/\($0)" }, disk: disk)
     }
 
     /// The file of the entry that was returned last.
-    var file: String { self.segment.map { "\(self.facts.directory)/\($0)" } ?? "" }
+    var file: String { "\(self.facts.directory)/\(self.segments[self.position])" }
 
     /// - Throws: Also past the stretch's last entry.
     mutating func nextEntry() throws(RecoveryError) -> RaftEntry {
         do throws(WALError) {
             while let item = try self.cursor.next() {
+                // Many readers need only a few entries, so nothing is prefetched before the second segment.
+                while self.segments[self.position] != item.segment {
+                    self.position += 1
+                    self.prefetcher.advance(to: self.position)
+                }
                 guard case .entry(let entry) = item.kind, entry.index == self.next,
                     entry.term == self.stretch.runs.first(where: { $0.first <= entry.index && entry.index <= $0.last })?.term
                 else { continue }
                 self.next += 1
-                self.segment = item.segment
                 return entry
             }
         } catch {
