@@ -2,7 +2,6 @@ internal import ArgumentParser
 internal import Backups
 internal import Codecs
 internal import Domain
-internal import Glibc
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -29,17 +28,17 @@ struct IdentityOptions: ParsableArguments {
             throw CommandError(.failed, "--identity: \(error)")
         }
         let stores = BackupDisk(disk, stores: BackupStoreCache.shared, scratch: scratch, keeps: nil)
-        let meter = isatty(STDERR_FILENO) == 1 ? DecodingMeter() : nil
+        let meter = DecodingMeter()
         return DecodingDisk(
             PiecedDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
             scratch: scratch
-        ) { meter?.show($0, done: $1, total: $2) }
+        ) { meter.show($0, done: $1, total: $2) }
     }
 }
 
-/// Shows on the terminal how far a large file is decoded.
+/// Shows how far a large file is decoded.
 private final class DecodingMeter: Sendable {
-    private let meter = Mutex(ProgressMeter { Terminal.draw($0, to: STDERR_FILENO) })
+    private let meter = Mutex(ProgressPrinter(.standard()))
 
     func show(_ path: String, done: Int64, total: Int64) {
         self.meter.withLock { meter in

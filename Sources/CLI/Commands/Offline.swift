@@ -1,5 +1,7 @@
+internal import ClusterState
 internal import Domain
 internal import Glibc
+internal import Operator
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -12,16 +14,14 @@ struct Output {
     var write: (String) -> Void
     /// Standard error: progress and warnings.
     var note: (String) -> Void
-    /// Whether standard error is a terminal, where one line can show progress.
-    var showsProgress: Bool
-    /// Standard error without escaping, for the progress line; nil to use ``note``.
+    /// Standard error without escaping, for the progress line; nil if it is not a terminal.
     var draw: ((String) -> Void)?
 
     static func standard() -> Output {
         Output(
             terminal: .standardOutput(), write: { Terminal.write($0, to: STDOUT_FILENO) },
-            note: { Terminal.write($0, to: STDERR_FILENO) }, showsProgress: isatty(STDERR_FILENO) == 1,
-            draw: { Terminal.draw($0, to: STDERR_FILENO) })
+            note: { Terminal.write($0, to: STDERR_FILENO) },
+            draw: isatty(STDERR_FILENO) == 1 ? { Terminal.draw($0, to: STDERR_FILENO) } : nil)
     }
 
     func print(_ lines: [String]) {
@@ -32,11 +32,11 @@ struct Output {
         self.write(String(decoding: node.json(isPretty: true), as: UTF8.self))
     }
 
-    /// Runs a recovery with progress on one line, and its errors as the command's.
+    /// Runs a recovery with its progress on standard error, and its errors as the command's.
     func run<Value>(_ work: (ProgressReport?) throws(RecoveryError) -> Value) throws(CommandError) -> Value {
-        let meter = ProgressMeter(note: self.draw ?? self.note)
+        let meter = ProgressPrinter(self)
         do throws(RecoveryError) {
-            let value = try work(self.showsProgress ? meter.show : nil)
+            let value = try work(meter.show)
             meter.clear()
             return value
         } catch {
@@ -46,34 +46,39 @@ struct Output {
     }
 }
 
-/// One line of a terminal that says how far a long work has come.
-final class ProgressMeter {
-    private let note: (String) -> Void
-    private let clock = ContinuousClock()
-    private var shownAt: ContinuousClock.Instant?
-    private var isShown = false
+/// Shows the progress of long work: on a terminal in one line that is redrawn, and otherwise in a line every ten seconds.
+final class ProgressPrinter {
+    private static let lineInterval: Duration = .seconds(10)
 
-    init(note: @escaping (String) -> Void) {
-        self.note = note
+    private let output: Output
+    private let clock: any WallClock
+    private var meter: ProgressMeter
+    /// The uptime at the last line, or at the start.
+    private var printedAt: Duration
+    private var isDrawn = false
+
+    init(_ output: Output, clock: any WallClock = SystemClock()) {
+        self.output = output
+        self.clock = clock
+        self.printedAt = clock.uptime()
+        self.meter = ProgressMeter(start: self.printedAt)
     }
 
     func show(_ progress: RecoveryProgress) {
-        let now = self.clock.now
-        if let shownAt, now - shownAt < .milliseconds(100) { return }
-        // The first is not shown: what is done at once needs no progress.
-        defer { self.shownAt = now }
-        guard self.shownAt != nil else { return }
-        self.isShown = true
-        self.note("\r\u{1B}[K\(Terminal.escaped(Self.line(progress)))")
-    }
-
-    static func line(_ progress: RecoveryProgress) -> String {
-        let share = progress.total > 0 ? min(100, progress.done * 100 / progress.total) : 0
-        return "\(progress.step.rawValue) \(progress.file)  \(share)%"
+        let now = self.clock.uptime()
+        guard let sample = self.meter.report(ActionProgress(progress), at: now) else { return }
+        if let draw = self.output.draw {
+            self.isDrawn = true
+            // Without the file, the line fits a terminal. One that wraps cannot be redrawn.
+            draw("\r\u{1B}[K\(sample.text)")
+        } else if now - self.printedAt >= Self.lineInterval {
+            self.printedAt = now
+            self.output.note("\(sample.text): \(progress.file)\n")
+        }
     }
 
     func clear() {
-        if self.isShown { self.note("\r\u{1B}[K") }
-        self.isShown = false
+        if self.isDrawn { self.output.draw?("\r\u{1B}[K") }
+        self.isDrawn = false
     }
 }

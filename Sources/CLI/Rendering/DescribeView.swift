@@ -251,12 +251,9 @@ package struct DescribeView {
 }
 
 extension JobStatus {
-    /// `Snapshot orders-1: running for 12s, streaming: 42 % (1.2 GiB of 2.9 GiB), about 17 s left, 102 MiB/s`
+    /// `Snapshot orders-1: running for 12s, streaming: 42 % (1.2 GiB of 2.9 GiB), 102 MiB/s, about 17 s left`
     func summary(at now: Timestamp) -> String {
-        let parts = [
-            "running for \(Human.age(now - self.startedAt))", self.message,
-            self.bytesPerSecond.map { "\(Human.bytes($0))/s" } ?? "",
-        ]
+        let parts = ["running for \(Human.age(now - self.startedAt))", self.message]
         return "\(self.type.rawValue) \(self.target): \(parts.filter { !$0.isEmpty }.joined(separator: ", "))"
     }
 }

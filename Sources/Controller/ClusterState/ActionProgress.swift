@@ -2,12 +2,18 @@ internal import Platform
 
 /// How far a long action has come.
 public struct ActionProgress: Sendable, Hashable {
+    /// What `done` and `total` count. The raw value is the plural that is shown.
+    package enum Unit: String, Sendable, Hashable {
+        case bytes, entries, revisions, rows, segments
+    }
+
     /// What is done now: `streaming`, `verifying`.
     public var phase: String
-    /// Bytes of this phase.
+    /// How much of this phase is done: bytes, except in some phases of a restore or a verification.
     public var done: Int64
-    /// Bytes this phase will have; nil when nobody knows.
+    /// How much this phase will have; nil when nobody knows.
     public var total: Int64?
+    package var unit = Unit.bytes
 
     public init(phase: String, done: Int64, total: Int64?) {
         self.phase = phase
@@ -18,19 +24,31 @@ public struct ActionProgress: Sendable, Hashable {
     /// Whether all bytes of the phase are processed, so that what remains reports no progress.
     package var isComplete: Bool { self.total.map { self.done >= $0 } ?? false }
 
-    /// `streaming: 42 % (1.2 GiB of 2.9 GiB), about 12 s left`. A total that turned out wrong is left out.
+    /// `streaming: 42 % (1.2 GiB of 2.9 GiB), 145 MiB/s, about 12 s left`. A total that turned out wrong is left out.
     func text(after elapsed: Duration) -> String {
         guard let total = self.total, total > 0, (0...total).contains(self.done) else {
-            return "\(self.phase): \(Self.amount(self.done))"
+            return "\(self.phase): \(self.quantity(self.done))"
         }
         let share = Double(self.done) / Double(total)
-        let text = "\(self.phase): \(Int(share * 100)) % (\(Self.amount(self.done)) of \(Self.amount(total)))"
+        let done = self.unit == .bytes ? Self.amount(self.done) : "\(self.done)"
+        let text = "\(self.phase): \(Int(share * 100)) % (\(done) of \(self.quantity(total)))"
         let isUnderWay = self.done > 0 && self.done != total && elapsed != .zero
         guard isUnderWay else { return text }
         let left = elapsed.inSeconds * (1 - share) / share
         // Too little is done for an estimate.
         guard left < 360_000 else { return text }
-        return "\(text), about \(Self.span(left)) left"
+        let rate = self.rate(after: elapsed).flatMap { $0 > 0 ? ", \(self.quantity($0))/s" : nil } ?? ""
+        return "\(text)\(rate), about \(Self.span(left)) left"
+    }
+
+    /// Units per second; nil at the start of a phase.
+    func rate(after elapsed: Duration) -> Int64? {
+        guard elapsed >= .milliseconds(100) else { return nil }
+        return Int64(exactly: (Double(self.done) / elapsed.inSeconds).rounded())
+    }
+
+    private func quantity(_ count: Int64) -> String {
+        self.unit == .bytes ? Self.amount(count) : "\(count) \(self.unit.rawValue)"
     }
 
     private static func amount(_ bytes: Int64) -> String {
@@ -63,12 +81,6 @@ public struct ProgressSample: Sendable, Hashable {
     }
 
     package var text: String { self.progress.text(after: self.elapsed) }
-
-    /// Nil at the start of a phase.
-    var bytesPerSecond: Int64? {
-        guard self.elapsed >= .milliseconds(100) else { return nil }
-        return Int64(exactly: (Double(self.progress.done) / self.elapsed.inSeconds).rounded())
-    }
 }
 
 /// Limits how often progress is shown: not in the first second of an action, then once a second.
@@ -78,7 +90,6 @@ package struct ProgressMeter {
 
     /// The last report, whether or not it was shown.
     package private(set) var latest: ProgressSample?
-    private var phase = ""
     private var phaseStart: Duration
     private var last: Duration
 
@@ -90,10 +101,11 @@ package struct ProgressMeter {
 
     /// - Returns: What to show; nil when it is too early to show anything.
     package mutating func report(_ progress: ActionProgress, at now: Duration) -> ProgressSample? {
-        if progress.phase != self.phase {
-            self.phase = progress.phase
-            self.phaseStart = now
+        // A restore repeats phases, such as for the next file.
+        let isSamePhase = self.latest.map(\.progress).map { before in
+            before.phase == progress.phase && before.unit == progress.unit && before.done <= progress.done
         }
+        if isSamePhase != true { self.phaseStart = now }
         self.latest = ProgressSample(progress, elapsed: now - self.phaseStart)
         guard now - self.last >= Self.interval else { return nil }
         self.last = now

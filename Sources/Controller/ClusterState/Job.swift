@@ -22,9 +22,10 @@ public struct Job: Sendable, Hashable {
     package func status(as kind: JobKind) -> JobStatus {
         var status = JobStatus(type: kind, target: self.target, startedAt: self.startedAt)
         status.message = self.isQueued ? "queued behind the jobs of other clusters" : self.sample?.text ?? ""
-        status.doneBytes = self.sample?.progress.done
-        status.totalBytes = self.sample?.progress.total
-        status.bytesPerSecond = self.sample?.bytesPerSecond
+        guard let sample = self.sample, sample.progress.unit == .bytes else { return status }
+        status.doneBytes = sample.progress.done
+        status.totalBytes = sample.progress.total
+        status.bytesPerSecond = sample.progress.rate(after: sample.elapsed)
         return status
     }
 

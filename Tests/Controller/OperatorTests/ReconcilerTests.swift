@@ -115,7 +115,7 @@ struct ReconcilerTests {
             try await waitUntil("it is reported") { bench.executor.reported.load(ordering: .sequentiallyConsistent) > part }
             try await bench.turn(after: .seconds(8))
         }
-        let progress = "streaming: 50 % (2.0 MiB of 4.0 MiB), about 16 s left"
+        let progress = "streaming: 50 % (2.0 MiB of 4.0 MiB), 128 KiB/s, about 16 s left"
         #expect(try await bench.snapshot()?.status.message == "\(progress), from orders-1")
         let job = try #require(try await bench.cluster().status.jobs.first)
         #expect(

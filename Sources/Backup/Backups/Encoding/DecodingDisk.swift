@@ -21,7 +21,8 @@ public struct Keyring: Sendable {
 /// opened. So nothing is read of a file that fails its checks. `stat` reports the stored size, and the open file the decoded
 /// one. One disk serves one command or job: it keeps the last snapshot and the last WAL segment until it is released.
 public struct DecodingDisk: Disk {
-    /// Receives the path of a file that is being decoded, and how many of its stored bytes are done.
+    /// Receives the path of a file that is being decoded, and how many of its stored bytes are done. WAL segments are left
+    /// out: they are decoded in the middle of other steps, which report their own progress.
     public typealias Progress = @Sendable (_ path: String, _ done: Int64, _ total: Int64) -> Void
 
     /// The largest decoded file, in bytes. etcd advises against databases above 8 GiB.
@@ -59,7 +60,7 @@ public struct DecodingDisk: Disk {
         if isPlain { return file }
         let key = DecodedContent.Key(path: path, size: try file.size(), prefix: prefix)
         // A restore alternates between its snapshot and segments, so a segment must not displace the snapshot.
-        let isSegment = path.hasSuffix(".wal")
+        let isSegment = key.isSegment
         let content = try self.cache.contents.withLock { contents throws(DiskError) in
             if let content = contents[isSegment], content.key == key { return content }
             contents[isSegment] = nil
@@ -123,7 +124,7 @@ public struct DecodingDisk: Disk {
                 isAtEnd = bytes.isEmpty || offset == range.upperBound
                 decoder.append(bytes)
                 while let decoded = try self.next(of: decoder, isAtEnd) { try self.write(decoded) }
-                self.owner.progress?(self.key.path, offset, self.key.size)
+                if !self.key.isSegment { self.owner.progress?(self.key.path, offset, self.key.size) }
             }
         }
 
@@ -212,6 +213,8 @@ private final class DecodedContent: Sendable {
         var path: String
         var size: Int64
         var prefix: [UInt8]
+
+        var isSegment: Bool { self.path.hasSuffix(".wal") }
     }
 
     let key: Key

@@ -130,7 +130,7 @@ struct DatabaseSurvey {
         let (path, progress, rows) = (self.source.path, self.progress, ledger.rows)
         if isWhole {
             let totals = try ledger.totals(database, &self.findings) { done in
-                progress?(RecoveryProgress(.counting, path, done: done, total: rows))
+                progress?(RecoveryProgress(.counting, path, done: done, total: rows, unit: .rows))
             }
             facts.keys = totals.live
             facts.hashKV = totals.hash

@@ -98,7 +98,7 @@ public struct KineSource {
             try batch.put(history.rows(for: row))
             guard batch.rows >= Self.batch.rows || batch.bytes >= Self.batch.bytes else { continue }
             try batch.commit()
-            progress?(RecoveryProgress(.writing, self.path, done: row.id, total: table.revision))
+            progress?(RecoveryProgress(.writing, self.path, done: row.id, total: table.revision, unit: .revisions))
             batch = try Batch(database)
         }
         try batch.put(history.end(at: table.revision))

@@ -51,7 +51,13 @@ struct DeletionSearch {
         let range = KeyRange(key: key)
         var (isLive, hasRevoke) = (isLive, false)
         var stream = EntryStream(self.evidence, log.parts, after: index, disk: self.disk)
+        var interval = ProgressInterval()
         while stream.next < end, let entry = try stream.nextEntry() {
+            if interval.isDue(after: entry.data.count) {
+                let last = min(end - 1, log.parts.last?.last ?? entry.index)
+                let (done, total) = (Int64(clamping: entry.index - index), Int64(clamping: last - index))
+                self.progress?(RecoveryProgress(.reading, stream.file, done: done, total: total, unit: .entries))
+            }
             guard case .request(let request)? = try? EntryContent(entry) else { continue }
             switch request.operation {
             case .put(let put) where range.contains(put.key): isLive = true

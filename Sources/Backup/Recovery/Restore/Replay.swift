@@ -65,6 +65,8 @@ struct Replay {
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.evidence, parts, after: store.appliedIndex, disk: self.disk)
         var outcome = Outcome(revision: store.revision)
+        let start = (index: store.appliedIndex, revision: store.revision)
+        var interval = ProgressInterval()
         while outcome.ending == .endOfLog {
             if case .index(let index) = goal, stream.next > index {
                 outcome.ending = .goal
@@ -85,10 +87,9 @@ struct Replay {
             if !events.isEmpty, !shouldContinue(Change(revision: store.revision, index: entry.index, events: events)) {
                 outcome.ending = .stopped
             }
-            if store.isBatchFull {
-                try store.commit()
-                let last = self.plan.entries?.upperBound ?? 0
-                self.progress?(RecoveryProgress(.replaying, stream.file, done: Int64(entry.index), total: Int64(last)))
+            if store.isBatchFull { try store.commit() }
+            if interval.isDue(after: entry.data.count) {
+                self.progress?(self.position(of: outcome, from: start, to: goal, in: stream.file))
             }
         }
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
@@ -97,6 +98,23 @@ struct Replay {
         outcome.origins = stream.origins
         outcome.notes = staleRevokes.notes + disputed.notes
         return outcome
+    }
+
+    /// How far a run has come. The entry that makes a revision is not known in advance, so that goal is counted in revisions.
+    private func position(
+        of outcome: Outcome, from start: (index: UInt64, revision: Int64), to goal: BaseChoice.Goal, in file: String
+    ) -> RecoveryProgress {
+        var last = self.plan.entries?.upperBound ?? 0
+        switch goal {
+        case .revision(let revision):
+            return RecoveryProgress(
+                .replaying, file, done: outcome.revision - start.revision, total: revision - start.revision, unit: .revisions)
+        case .index(let index): last = min(last, index)
+        case .latest: break
+        }
+        return RecoveryProgress(
+            .replaying, file, done: Int64(clamping: outcome.index - start.index), total: Int64(clamping: last - start.index),
+            unit: .entries)
     }
 
     /// - Returns: False if the entry made a revision beyond the goal. The store must then be closed without a commit.

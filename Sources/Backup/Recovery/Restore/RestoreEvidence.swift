@@ -134,7 +134,11 @@ struct RestoreEvidence {
             self.logs.append(Log(source: place, facts: facts, stretch: stretch))
         }
         if let segments {
-            for segment in segments { try self.addMarks(of: segment, disk) }
+            for (done, segment) in segments.enumerated() {
+                progress?(
+                    RecoveryProgress(.reading, directory, done: Int64(done), total: Int64(segments.count), unit: .segments))
+                try self.addMarks(of: segment, disk)
+            }
         } else if source.kind == .archive {
             try self.addMarks(of: facts, disk)
         }

@@ -145,18 +145,46 @@ public struct RecoveryProgress: Sendable, Hashable {
         case writing = "Writing"
     }
 
+    /// What `done` and `total` count.
+    package enum Unit: Sendable, Hashable {
+        case bytes, entries, revisions, rows, segments
+    }
+
     public var step: Step
     /// The file it is about.
     public var file: String
-    /// Bytes; log entries while replaying. Walking leaves out free pages, and may end with fewer than all.
+    /// Bytes; WAL entries or revisions while replaying, and rows while counting. Walking leaves out free pages, and may end
+    /// with fewer than all.
     public var done: Int64
     public var total: Int64
+    package var unit: Unit
 
     public init(_ step: Step, _ file: String, done: Int64, total: Int64) {
+        self.init(step, file, done: done, total: total, unit: .bytes)
+    }
+
+    package init(_ step: Step, _ file: String, done: Int64, total: Int64, unit: Unit) {
         self.step = step
         self.file = file
         self.done = done
         self.total = total
+        self.unit = unit
+    }
+}
+
+/// Limits how often a pass over WAL entries reports its progress: by their number if they are small, and by bytes otherwise.
+struct ProgressInterval {
+    private var entries = 0
+    private var bytes = 0
+
+    /// Counts an entry of this size.
+    /// - Returns: Whether to report now.
+    mutating func isDue(after size: Int) -> Bool {
+        self.entries += 1
+        self.bytes += size
+        guard self.entries >= 1000 || self.bytes >= 1 << 20 else { return false }
+        self = ProgressInterval()
+        return true
     }
 }
 

@@ -135,7 +135,7 @@ extension LiveExecutor {
     }
 
     private static func progress(_ report: @escaping Report) -> ProgressReport {
-        { report(ActionProgress(phase: "\($0.step.rawValue)", done: $0.done, total: $0.total)) }
+        { report(ActionProgress($0)) }
     }
 }
 
