@@ -71,7 +71,8 @@ public struct CatalogReader {
         }
         for (done, place) in places.enumerated() {
             let segment = self.contents.segments[place]
-            self.progress?(RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count)))
+            self.progress?(
+                RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count), unit: .segments))
             do throws(BackupError) { self.contents.segments[place] = try self.inventory.verify(segment) } catch {
                 guard error.code == .needsIdentity else { throw RecoveryError(error) }
                 self.unopened[segment.path] = RecoveryError(error)
