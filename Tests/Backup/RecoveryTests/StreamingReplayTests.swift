@@ -199,6 +199,26 @@ struct StreamingReplayTests {
         #expect(report.revision == 10 && overlaps.load(ordering: .relaxed) == SegmentPrefetcher.depth)
     }
 
+    @Test("A cancelled replay ends at the next entry, and leaves nothing")
+    func cancellation() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        for _ in 0..<3 { try backups.put("k", bytes: 1 << 20) }
+        var request = RestoreRequest(from: [backups.path], to: "/out")
+        let cancellation = Cancellation()
+        request.cancellation = cancellation
+        var replayed: [Int64] = []
+        let error = #expect(throws: RecoveryError.self) {
+            try Restore.resolve(request, disk: disk) { progress in
+                guard progress.step == .replaying else { return }
+                replayed.append(progress.done)
+                cancellation.cancel()
+            }
+        }
+        #expect(error?.what == "the restore was cancelled" && replayed == [1])
+        #expect(try disk.stat("/out.part") == nil)
+    }
+
     @Test("A full disk during a replay is not damage")
     func fullDisk() async throws {
         let disk = SimulatedDisk(seed: 1)

@@ -3,6 +3,7 @@ internal import NIOHTTP1
 internal import Platform
 internal import Resources
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 
 @testable internal import Commands
@@ -176,6 +177,26 @@ struct RestoreCommandTests {
             #expect(await again.run(["restore", "orders", "--approve", plan], at: address) == .done)
             #expect(again.notes.contains("not repeated") && again.out.contains("Moved aside"))
             #expect(controller.requests.count { $0.method == .PATCH } == 1)
+        }
+    }
+
+    @Test(
+        "A preview is awaited while the controller works on it, and until it expires if nobody does", arguments: [true, false])
+    func slowPreview(isAttended: Bool) async throws {
+        let recorder = Recorder()
+        let objects = Objects { restore in
+            recorder.clock.advance(by: .seconds(60))
+            guard isAttended else { return }
+            let minutes = recorder.clock.uptime().components.seconds / 60
+            restore.status.message = "Replaying: \(minutes) %"
+            if minutes >= 30 { Self.show(&restore) }
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { _, address in
+            #expect(await recorder.run(["restore", "orders"], at: address) == (isAttended ? .unsafe : .failed))
+            #expect(
+                recorder.notes.contains(isAttended ? "Replaying: 29 %" : "has not started the preview"), "\(recorder.notes)")
         }
     }
 

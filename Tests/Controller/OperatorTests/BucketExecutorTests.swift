@@ -11,6 +11,7 @@ import Platform
 import Recovery
 import Resources
 import Runtimes
+import Synchronization
 import Testing
 
 @testable import ClusterState
@@ -49,6 +50,19 @@ struct BucketExecutorTests {
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
         #expect(try RealDisk().stat("\(machine.directory)/backups") == nil, "nothing of it is kept here")
+    }
+
+    @Test("A verification reports its progress, so that a long one does not count as stalled")
+    func verificationProgress() async throws {
+        let machine = try await Machine()
+        defer { try? RealDisk().removeTree(machine.directory) }
+        let manifest = try await machine.takeSnapshot("orders-a")
+        let phases = Mutex<Set<String>>([])
+        let request = VerificationStatus.Order(snapshot: manifest.name, since: Timestamp(seconds: 0))
+        try await machine.perform(.proveSnapshot(manifest, .restore, order: request)) { progress in
+            _ = phases.withLock { $0.insert(progress.phase) }
+        }
+        #expect(phases.withLock { $0 }.isSuperset(of: ["Hashing", "Copying"]))
     }
 
     @Test("A cluster begins with kine's table, from a path")
@@ -129,7 +143,9 @@ private struct Machine {
     }
 
     @discardableResult
-    func perform(_ action: Action) async throws -> Outcome { try await self.executor.perform(action, on: self.cluster) }
+    func perform(_ action: Action, progress: @escaping @Sendable (ActionProgress) -> Void = { _ in }) async throws -> Outcome {
+        try await self.executor.perform(action, on: self.cluster, progress: progress)
+    }
 
     /// Builds the data of a restore, as the controller does before it stops any member.
     func build(from source: String) async throws -> ResolvedTarget {

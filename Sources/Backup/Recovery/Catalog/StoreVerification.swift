@@ -77,9 +77,10 @@ public struct StoreVerification: Sendable {
     /// - Returns: The segments of that part that are damaged, how far the replay came, and why a segment could not be
     ///   decrypted. In that case only the stored bytes were checked.
     public static func checkArchive(
-        after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, disk: any Disk
+        after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, disk: any Disk,
+        progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {
-        var reader = CatalogReader(source, disk: disk)
+        var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         var path = RecoveryPath(clusterID: snapshot.labels.clusterID)
         repeat {
@@ -88,7 +89,7 @@ public struct StoreVerification: Sendable {
         let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
         let missing = reader.missingIdentity(along: path)
         guard let scratch, missing == nil, path.lastEntry > snapshot.contents.raftIndex else { return (damaged, nil, missing) }
-        return (damaged, try self.replay(path, scratch, reader.inventory.disk, nil), nil)
+        return (damaged, try self.replay(path, scratch, reader.inventory.disk, progress), nil)
     }
 
     private static func replay(

@@ -72,6 +72,7 @@ struct Replay {
                 outcome.ending = .goal
                 break
             }
+            try self.plan.request.cancellation?.check()
             guard let entry = try stream.nextEntry() else { break }
             let content = try? EntryContent(entry)
             guard try self.apply(entry, content, to: store, upTo: goal) else {

@@ -33,6 +33,7 @@ public struct RestoreRequest: Sendable, Hashable {
     public var allowsForeignSources = false
     /// Uses a damaged log, or an archive with a gap, up to the damage.
     public var allowsDamagedLog = false
+    package var cancellation: Cancellation?
     /// What the catalog chose of the backups.
     var chosen: ChosenBackups?
     /// For a target before a deletion: its revision, if that is known already.

@@ -17,7 +17,7 @@ public enum SnapshotTrial {
     public static func check(
         _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
-        if manifest.hasManifest { try self.checkHash(manifest, path, disk) }
+        if manifest.hasManifest { try self.checkHashWithProgress(manifest, path, disk, progress) }
         let verdict = try Verify.run(path, disk: disk, progress: progress)
         if let damage = verdict.findings.first(where: \.isDamage) {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
@@ -28,14 +28,15 @@ public enum SnapshotTrial {
     /// - Parameters:
     ///   - scratch: The directory to make. It stays, for the caller to remove.
     ///   - uptime: Advances evenly.
-    /// - Throws: As ``check(_:at:disk:)``.
+    /// - Throws: As ``check(_:at:disk:progress:)``.
     public static func restore(
-        _ manifest: SnapshotManifest, at path: String, to scratch: String, disk: any Disk, uptime: () -> Duration
+        _ manifest: SnapshotManifest, at path: String, to scratch: String, disk: any Disk, progress: ProgressReport? = nil,
+        uptime: () -> Duration
     ) throws(RecoveryError) -> Restored {
         // A restore begins with the hash too.
         let start = uptime()
-        try self.checkHash(manifest, path, disk)
-        let report = try Restore.run(RestoreRequest(from: [path], to: scratch), disk: disk)
+        try self.checkHashWithProgress(manifest, path, disk, progress)
+        let report = try Restore.run(RestoreRequest(from: [path], to: scratch), disk: disk, progress: progress)
         let duration = uptime() - start
         guard report.revision == manifest.contents.reached else {
             throw RecoveryError(
@@ -57,6 +58,13 @@ public enum SnapshotTrial {
                 "its keys at revision \(said.revision) \(words), and had \(said.hash) in member \(manifest.labels.member)")
         }
         return Restored(duration: duration, isCompared: true)
+    }
+
+    private static func checkHashWithProgress(
+        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) {
+        try self.checkHash(
+            manifest, path, disk, progress: { progress?(RecoveryProgress(.hashing, path, done: $0, total: $1)) })
     }
 
     /// Nothing but damage proves anything.

@@ -105,9 +105,6 @@ struct Restore: ControllerCommand {
         try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: try self.files.keyring.backupDisk())
     }
 
-    /// How long the command waits for the controller's proposal.
-    private static let timeout: Duration = .seconds(120)
-
     func run(in context: Context) async throws {
         if self.keys.isGiven {
             let (from, server) = (self.from.first, self.server)
@@ -250,9 +247,8 @@ struct Restore: ControllerCommand {
         try await self.show(self.order(old.spec.source, old.ago, in: context), in: context)
     }
 
-    /// Waits until the controller has read the snapshot.
+    /// Waits for the preview, however long it takes. The controller cancels one that has stalled.
     private func proposal(_ restore: EtcdRestore, in context: Context) async throws -> EtcdRestore {
-        let start = context.clock.uptime()
         var progress = Progress(context: context, title: restore.reference)
         while true {
             let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
@@ -261,11 +257,12 @@ struct Restore: ControllerCommand {
             case .awaitingApproval where seen.status.report != nil: return seen
             default: progress.show(seen.status.phase.rawValue, seen.status.message)
             }
-            guard context.clock.uptime() - start < Self.timeout else {
+            // In Kubernetes the API responds even if no operator runs, and then nothing marks the request as expired.
+            if seen.status.message.isEmpty, let end = seen.end, end <= context.now {
                 throw CommandError(
                     .failed,
-                    "the snapshot has not been read yet; to check again:  quorate describe er \(restore.metadata.name)"
-                )
+                    "the controller has not started the preview by \(end); to check again:  quorate describe er "
+                        + restore.metadata.name)
             }
             try await context.clock.sleep(for: Progress.interval)
         }

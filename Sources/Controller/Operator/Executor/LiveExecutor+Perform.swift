@@ -75,7 +75,7 @@ extension LiveExecutor {
         case .discardStagedData:
             try await self.discardStagedData(places)
         case .proveSnapshot(let manifest, let level, _):
-            return .verified(try await self.verify(manifest, level, places))
+            return .verified(try await self.verify(manifest, level, places, report))
         case .resolveTarget(let question):
             return try await self.holdingBackups(of: places, and: question.from) {
                 .resolved(try await self.resolve(question, places, report))

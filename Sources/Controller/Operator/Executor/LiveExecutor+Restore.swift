@@ -14,14 +14,7 @@ extension LiveExecutor {
         let (disk, name) = (self.backupDisk(for: places, progress: Self.decoding(report)), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
-            let (database, built) = try await blocking {
-                try? staged.removeAbandonedWork()
-                let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
-                // An encoded snapshot is decoded into a file of its own first.
-                try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
-                let (database, resolved) = try builder.build(question)
-                return (database.path, resolved)
-            }
+            let (database, built) = try await Self.build(question, places, staged, disk, report)
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
             try await blocking {
@@ -29,7 +22,7 @@ extension LiveExecutor {
                 guard question.stagesData else { return }
                 // The first member's data is a copy of it, which is made when the old members are stopped already.
                 try staged.requireSpace(for: built.sizeBytes)
-                try staged.keep(database, as: name)
+                try staged.keep(database.path, as: name)
             }
             var resolved = built
             if question.stagesData { resolved.staged = name }
@@ -38,6 +31,25 @@ extension LiveExecutor {
             try? await blocking { try staged.removeWork() }
             if question.stagesData, isStoreAway(error) { throw error }
             return .refused("\(error)")
+        }
+    }
+
+    /// Builds the database in the work directory. Cancelling the task ends the replay, which frees its disk space.
+    private static func build(
+        _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ report: @escaping Report
+    ) async throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
+        let cancellation = Cancellation()
+        return try await withTaskCancellationHandler {
+            try await blocking {
+                try? staged.removeAbandonedWork()
+                let builder = RestoreBuilder(
+                    places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation)
+                // An encoded snapshot is decoded into a file of its own first.
+                try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
+                return try builder.build(question)
+            }
+        } onCancel: {
+            cancellation.cancel()
         }
     }
 
@@ -130,11 +142,11 @@ extension LiveExecutor {
         }
     }
 
-    private static func decoding(_ report: @escaping Report) -> DecodingDisk.Progress {
+    static func decoding(_ report: @escaping Report) -> DecodingDisk.Progress {
         { report(ActionProgress(phase: RecoveryProgress.Step.decoding.rawValue, done: $1, total: $2)) }
     }
 
-    private static func progress(_ report: @escaping Report) -> ProgressReport {
+    static func progress(_ report: @escaping Report) -> ProgressReport {
         { report(ActionProgress($0)) }
     }
 }

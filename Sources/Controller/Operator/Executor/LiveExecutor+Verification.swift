@@ -12,18 +12,20 @@ internal import WALArchive
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
     func verify(
-        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths
+        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ report: @escaping Report
     ) async throws -> SnapshotVerification {
         let path = try SnapshotLocation.parse(manifest.uri).path
-        let (disk, clock, directory) = (self.backupDisk(for: places), self.clock, places.cluster.dataDirectory)
+        let disk = self.backupDisk(for: places, progress: Self.decoding(report))
+        let (clock, directory) = (self.clock, places.cluster.dataDirectory)
         return try await blocking {
             giveWay()
+            let progress = Self.progress(report)
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {
                 switch level {
-                case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk)
+                case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk, progress: progress)
                 case .restore:
-                    let restored = try Self.tryRestore(manifest, path, in: directory, disk, clock)
+                    let restored = try Self.tryRestore(manifest, path, in: directory, disk, clock, progress)
                     proof.result = restored.isCompared ? .compared : .restored
                     proof.restoreMilliseconds = Int64(restored.duration / .milliseconds(1))
                 }
@@ -33,7 +35,7 @@ extension LiveExecutor {
                 proof.result = error.code == .damaged ? .damaged : .unknown
                 proof.message = error.description
             }
-            if proof.result.isGood { Self.checkArchive(after: manifest, level, places, disk, &proof) }
+            if proof.result.isGood { Self.checkArchive(after: manifest, level, places, disk, progress, &proof) }
             proof.time = clock.now()
             return proof
         }
@@ -42,7 +44,7 @@ extension LiveExecutor {
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
     private static func checkArchive(
         after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ disk: any Disk,
-        _ proof: inout SnapshotVerification
+        _ progress: ProgressReport?, _ proof: inout SnapshotVerification
     ) {
         do {
             guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }
@@ -55,7 +57,7 @@ extension LiveExecutor {
                 ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
             defer { scratch?.remove() }
             let (damaged, replay, missingIdentity) = try StoreVerification.checkArchive(
-                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk)
+                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk, progress: progress)
             proof.replayedRevision = replay?.revision
             proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
             guard let missingIdentity else { return }
@@ -69,7 +71,8 @@ extension LiveExecutor {
 
     /// Restores into a directory beside the members' data, which goes afterwards.
     private static func tryRestore(
-        _ manifest: SnapshotManifest, _ path: String, in directory: String, _ disk: any Disk, _ clock: any WallClock
+        _ manifest: SnapshotManifest, _ path: String, in directory: String, _ disk: any Disk, _ clock: any WallClock,
+        _ progress: ProgressReport?
     ) throws(RecoveryError) -> SnapshotTrial.Restored {
         // The members need room there too.
         let need = (manifest.stored == nil ? 2 : 3) * manifest.sizeBytes + 256 << 20
@@ -84,7 +87,9 @@ extension LiveExecutor {
             throw RecoveryError(error)
         }
         defer { scratch.remove() }
-        return try SnapshotTrial.restore(manifest, at: path, to: "\(scratch.path)/data", disk: disk) { clock.uptime() }
+        return try SnapshotTrial.restore(manifest, at: path, to: "\(scratch.path)/data", disk: disk, progress: progress) {
+            clock.uptime()
+        }
     }
 
     /// What a member says of its keys, to prove the snapshot by that it is about to send; nil where it does not tell.

@@ -13,6 +13,7 @@ struct RestoreBuilder {
     let staged: StagedData
     let disk: any Disk
     let progress: ProgressReport?
+    var cancellation: Cancellation?
 
     /// A request, and what describes its source if the catalog does not.
     private struct Sources {
@@ -27,6 +28,7 @@ struct RestoreBuilder {
         var sources = try self.sources(of: question)
         sources.request.allowsDamagedLog = question.allowsDamagedLog
         sources.request.sourceReleases = question.releases
+        sources.request.cancellation = self.cancellation
         let (database, report) = try self.materialize(sources.request)
         let meaning =
             report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last one known to be before that time"

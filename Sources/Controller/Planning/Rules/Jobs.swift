@@ -70,7 +70,7 @@ extension DecisionBuilder {
     }
 
     private mutating func showProgress(of job: Job, _ kind: JobKind) {
-        // The other kinds report no progress.
+        // Of the other kinds, only a verification reports progress, and nobody waits for that.
         guard kind == .snapshot || kind == .restore else { return }
         if job.idleTime >= Self.slowJobThreshold {
             let timeout = self.stallTimeout(of: job).components.seconds

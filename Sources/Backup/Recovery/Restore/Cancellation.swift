@@ -1,0 +1,18 @@
+internal import Synchronization
+
+/// Lets another thread end the replay of a restore, which otherwise blocks until it is complete.
+package final class Cancellation: Sendable, Hashable {
+    private let isCancelled = Atomic(false)
+
+    package init() {}
+
+    package func cancel() { self.isCancelled.store(true, ordering: .relaxed) }
+
+    /// - Throws: If it was cancelled. The code is `disk`, which says nothing about the backups.
+    func check() throws(RecoveryError) {
+        if self.isCancelled.load(ordering: .relaxed) { throw RecoveryError(.disk, "", "the restore was cancelled") }
+    }
+
+    package static func == (left: Cancellation, right: Cancellation) -> Bool { left === right }
+    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}
