@@ -79,6 +79,20 @@ struct RestoreSafetyTests {
         #expect(play.events.last { $0.reason == "RecoverySucceeded" }?.message.contains("Restored \(point)") == true)
     }
 
+    @Test(
+        "A preview warns if the restored database does not fit the quota",
+        arguments: [(3 << 30, "(3072 MiB) would exceed"), (2000 << 20, "(2000 MiB) would nearly fill"), (1 << 30, nil)]
+            as [(Int64, String?)])
+    func quota(size: Int64, warning: String?) throws {
+        var play = Self.play()
+        try #require(play.cluster.spec.storage.quota == 2 << 30)
+        play.model.snapshots[play.model.snapshots.count - 1].sizeBytes = size
+        Self.ask("r", approved: false, in: &play)
+        #expect(play.run { $0.requests.restores.first?.status.phase == .awaitingApproval })
+        let summary = try #require(play.requests.restores.first?.status.report?.summary)
+        #expect(warning.map { summary.contains("\($0) spec.storage.quota (2Gi)") } ?? !summary.contains("quota"), "\(summary)")
+    }
+
     // MARK: Before the point of no return
 
     @Test("The data is built before any member is stopped, and a restore that cannot build it touches nothing")

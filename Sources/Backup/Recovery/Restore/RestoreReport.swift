@@ -68,6 +68,8 @@ public struct RestoreReport: Sendable, Hashable {
     public var hashKV: UInt32?
     /// Whether etcd asks everybody for a user who comes to what was restored.
     public var isAuthEnabled = false
+    /// The size of the restored database as a member compares it with its quota, in bytes. The file may be longer.
+    package var databaseBytes: Int64 = 0
     /// The last entry applied.
     public var index: UInt64 = 0
     public var term: UInt64 = 0

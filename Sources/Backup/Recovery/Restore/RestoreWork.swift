@@ -155,6 +155,7 @@ struct RestoreWork {
         self.lastWrite = facts.consistentIndex
         self.report.term = facts.term
         self.report.isAuthEnabled = facts.isAuthEnabled
+        self.report.databaseBytes = facts.size
         return facts
     }
 
@@ -307,6 +308,7 @@ struct RestoreWork {
         self.report.revision = facts.revision
         self.report.compactRevision = facts.compactRevision
         self.report.isAuthEnabled = facts.isAuthEnabled
+        self.report.databaseBytes = facts.size
     }
 
     /// The new database.

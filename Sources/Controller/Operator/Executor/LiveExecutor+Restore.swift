@@ -21,7 +21,7 @@ extension LiveExecutor {
                 defer { try? staged.removeWork() }
                 guard question.stagesData else { return }
                 // The first member's data is a copy of it, which is made when the old members are stopped already.
-                try staged.requireSpace(for: built.sizeBytes)
+                try staged.requireSpace(for: database.imageSize)
                 try staged.keep(database.path, as: name)
             }
             var resolved = built

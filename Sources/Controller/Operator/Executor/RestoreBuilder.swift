@@ -44,8 +44,7 @@ struct RestoreBuilder {
         resolved.usesSurvivors =
             question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
         resolved.isAuthEnabled = report.isAuthEnabled
-
-        resolved.sizeBytes = database.imageSize
+        resolved.sizeBytes = report.databaseBytes
         return (database, resolved)
     }
 

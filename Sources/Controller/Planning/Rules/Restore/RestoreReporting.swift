@@ -31,7 +31,7 @@ extension DecisionBuilder {
         var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
         if choice.resolved.usesSurvivors { report.summary += " The surviving members' WALs were read for this plan." }
-        report.summary += self.usersNote(of: choice)
+        report.summary += self.usersNote(of: choice) + self.quotaNote(of: choice)
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
             report.summary +=
@@ -45,6 +45,16 @@ extension DecisionBuilder {
         restore.status.expires = self.now + OneTimeRequests.timeout
         let end = restore.end ?? self.now
         self.write(restore, .awaitingApproval, "To run it, approve it before \(end): \(restore.approvalCommand)")
+    }
+
+    /// A warning if the restored database does not fit the quota of the spec: sentences after a space, or nothing.
+    private func quotaNote(of choice: RestoreChoice) -> String {
+        let (size, quota) = (choice.resolved.sizeBytes, self.spec.storage.quota)
+        let least = StorageSpec.leastQuota(forDatabaseOf: size)
+        guard quota < least else { return "" }
+        return " The restored database (\(size >> 20) MiB) would \(size > quota ? "exceed" : "nearly fill") "
+            + "spec.storage.quota (\(StorageSpec.text(quota))). Raise the quota above \(StorageSpec.text(least)), or the "
+            + "cluster may soon refuse writes."
     }
 
     /// Writes to the restore that asked how far it is.
