@@ -22,8 +22,10 @@ public struct TargetQuery: Sendable, Hashable {
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.
     public var allowsDamagedLog = false
-    /// Whether the restored data is kept for the restore. Otherwise this is a preview, which keeps nothing.
+    /// Whether the restored data is kept for the restore. Otherwise this is a preview, which leaves no files.
     public var stagesData = false
+    /// The revision that the approved plan showed; nil for a restore that had no preview.
+    package var plannedRevision: Int64?
     /// The releases that the members of the replaced cluster reported last.
     public var releases: [String] = []
 

@@ -12,6 +12,7 @@ import Recovery
 import Resources
 import Runtimes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import ClusterState
@@ -50,6 +51,56 @@ struct BucketExecutorTests {
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
         #expect(try RealDisk().stat("\(machine.directory)/backups") == nil, "nothing of it is kept here")
+    }
+
+    enum Approval: CaseIterable {
+        case asShown, otherRestore, otherRevision, withoutPlan, otherSource, snapshotFoundDamaged, quorumLost
+    }
+
+    @Test("An approval reuses the database of its own preview, and no other", arguments: Approval.allCases)
+    func reuse(approval: Approval) async throws {
+        let machine = try await Machine()
+        defer { try? RealDisk().removeTree(machine.directory) }
+        let manifest = try await machine.takeSnapshot("orders-a")
+        var question = TargetQuery(asker: "r", target: .latest, snapshots: [manifest], clusterID: "abc")
+        guard case .resolved(.restorable(let shown)) = try await machine.perform(.resolveTarget(question)) else {
+            Issue.record("the preview failed")
+            return
+        }
+        #expect(try shown.staged == nil && RealDisk().stat("\(machine.directory)/data/orders/.restore") == nil)
+
+        question.stagesData = true
+        question.plannedRevision = shown.revision
+        switch approval {
+        case .asShown: break
+        case .otherRestore: question.asker = "other"
+        case .otherRevision: question.plannedRevision = shown.revision - 1
+        case .withoutPlan: question.plannedRevision = nil
+        case .otherSource: question.from = manifest.uri
+        case .snapshotFoundDamaged: question.damagedSnapshots = [manifest.name: "its keys differ"]
+        case .quorumLost: question.includesLaterWrites = true
+        }
+        // Only the preview's database is left to restore from.
+        machine.bucket.files.fail { _, _ in .refusal(.denied) }
+        guard case .resolved(.restorable(let built)) = try await machine.perform(.resolveTarget(question)) else {
+            #expect(approval != .asShown)
+            return
+        }
+        #expect(approval == .asShown && built.revision == shown.revision && built.staged != nil)
+        try await machine.restore(built)
+        let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
+        #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
+    }
+
+    @Test("The database of a preview is freed when its plan expires")
+    func previewExpires() async throws {
+        let previews = PreviewedDatabases(lifetime: .milliseconds(1))
+        let file = try SimulatedDisk(seed: 1).open("/db", .createNew)
+        let question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "")
+        previews.keep(
+            .init(question: question, resolved: ResolvedTarget(revision: 1, snapshot: nil, meaning: ""), file: file), of: "u1")
+        try await waitUntil("the file is closed") { (try? file.size()) == nil }
+        #expect(previews.take(of: "u1") == nil)
     }
 
     @Test("A verification reports its progress, so that a long one does not count as stalled")

@@ -75,6 +75,8 @@ struct RestoreSafetyTests {
         #expect(plan.summary == "Restores \(point) Any later writes will be lost, including revisions 16 to 20.")
         play.requests.restores[0].spec.approved = true
         let report = try #require(Self.end(of: "r", &play)?.report)
+        let planned = play.actions.compactMap { if case .resolveTarget(let question) = $0 { question } else { nil } }
+        #expect(planned.map(\.plannedRevision) == [nil, 15])
         #expect(report.revision == plan.revision && report.writtenBy == plan.writtenBy && plan.writtenBy == time)
         #expect(play.events.last { $0.reason == "RecoverySucceeded" }?.message.contains("Restored \(point)") == true)
     }

@@ -14,15 +14,20 @@ extension LiveExecutor {
         let (disk, name) = (self.backupDisk(for: places, progress: Self.decoding(report)), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         do {
-            let (database, built) = try await Self.build(question, places, staged, disk, report)
+            let (database, built) = try await self.build(question, places, staged, disk, report)
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
             try await blocking {
                 defer { try? staged.removeWork() }
-                guard question.stagesData else { return }
+                let file = try disk.open(database, .read)
+                let size = try file.size()
+                guard question.stagesData else {
+                    guard question.isReusable, staged.canKeepPreview(of: size) else { return }
+                    return self.previews.keep(.init(question: question, resolved: built, file: file), of: places.cluster.uid)
+                }
                 // The first member's data is a copy of it, which is made when the old members are stopped already.
-                try staged.requireSpace(for: database.imageSize)
-                try staged.keep(database.path, as: name)
+                try staged.requireSpace(for: size)
+                try staged.keep(database, as: name)
             }
             var resolved = built
             if question.stagesData { resolved.staged = name }
@@ -34,19 +39,25 @@ extension LiveExecutor {
         }
     }
 
-    /// Builds the database in the work directory. Cancelling the task ends the replay, which frees its disk space.
-    private static func build(
+    /// Builds the database in the work directory, or copies the one that the preview of this restore built. Cancelling the task
+    /// ends the replay, which frees its disk space.
+    private func build(
         _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ report: @escaping Report
-    ) async throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
+    ) async throws -> (database: String, resolved: ResolvedTarget) {
         let cancellation = Cancellation()
         return try await withTaskCancellationHandler {
             try await blocking {
                 try? staged.removeAbandonedWork()
+                // Any other preview is dropped, because this build needs the space.
+                if let preview = self.previews.take(of: places.cluster.uid), preview.answers(question) {
+                    return (try staged.copy(preview.file, progress: Self.progress(report)), preview.resolved)
+                }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation)
                 // An encoded snapshot is decoded into a file of its own first.
                 try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
-                return try builder.build(question)
+                let (database, resolved) = try builder.build(question)
+                return (database.path, resolved)
             }
         } onCancel: {
             cancellation.cancel()
@@ -90,7 +101,10 @@ extension LiveExecutor {
 
     func discardStagedData(_ places: ClusterPaths) async throws {
         let disk = self.disk
-        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
+        try await blocking {
+            self.previews.take(of: places.cluster.uid)
+            try StagedData(places.cluster, disk: disk).removeAll()
+        }
     }
 
     /// Makes the data directory. Members of a lost cluster ran until after the database was staged, so their data is read once

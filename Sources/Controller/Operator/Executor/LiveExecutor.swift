@@ -19,6 +19,7 @@ public struct LiveExecutor: ActionExecutor {
     /// Nil where members' data is not compared.
     var dataWatch: DataWatch?
     var migrationWatch: MigrationWatch?
+    let previews = PreviewedDatabases()
     let sentRecords = SentRecords()
     let clientScans = ClientScans()
     let metrics: MetricsPoller

@@ -30,6 +30,27 @@ struct StagedData {
         throw RecoveryError(.refused, self.parent, "a copy of the database needs \(needed) MiB, and \(free >> 20) MiB are free")
     }
 
+    /// Whether a preview may keep a database of this size: its approval makes a copy, and members need space too.
+    func canKeepPreview(of sizeBytes: Int64) -> Bool {
+        freeBytes(at: self.parent).map { $0 - Self.reserve >= 2 * sizeBytes } ?? true
+    }
+
+    /// Copies an open database into the work directory.
+    /// - Returns: The path of the copy.
+    func copy(_ source: any DiskFile, progress: ProgressReport) throws -> String {
+        let (path, size) = ("\(self.workDirectory)/db", try source.size())
+        try self.requireSpace(for: size)
+        try self.disk.makeDirectory(self.workDirectory)
+        let file = try self.disk.open(path, .createNew)
+        for offset in stride(from: 0, to: size, by: 1 << 20) {
+            let bytes = try source.read(at: offset, count: 1 << 20)
+            try file.write(bytes, at: offset)
+            progress(RecoveryProgress(.copying, path, done: offset + Int64(bytes.count), total: size))
+        }
+        try file.close()
+        return path
+    }
+
     /// Keeps a database that was built in the work directory, durably, in place of any other.
     func keep(_ database: String, as name: String) throws(DiskError) {
         let file = try self.disk.open(database, .readWrite)

@@ -70,6 +70,7 @@ extension DecisionBuilder {
             question.snapshots.removeAll { $0.uri != artifact.uri }
         }
         guard shown.revision > 0 else { return }
+        question.plannedRevision = shown.revision
         // A store that was named may belong to a cluster that still writes to it.
         let hasGrown = question.target == .latest && question.from != nil && shown.artifact?.revision ?? .max < shown.revision
         if case .beforeDelete = question.target { question.target = .revision(shown.revision) }
