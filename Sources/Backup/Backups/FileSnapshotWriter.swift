@@ -56,7 +56,9 @@ final class FileSnapshotWriter: SnapshotWriter {
         }
         // An interrupted removal may have left the mark of an earlier snapshot of this name.
         if catalog.owned.contains(name) { try directory.files.remove([SnapshotDirectory.owner(name)]) }
-        self.state = Mutex(State(upload: try directory.files.upload(SnapshotDirectory.snapshot(name)), encoder: encoder))
+        let upload = try directory.files.upload(SnapshotDirectory.snapshot(name))
+        if let handler = streaming?.onUploadProgress { (upload as? any ObservableUpload)?.onProgress(handler) }
+        self.state = Mutex(State(upload: upload, encoder: encoder))
     }
 
     func write(_ bytes: [UInt8]) async throws(BackupError) {

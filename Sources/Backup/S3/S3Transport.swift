@@ -19,8 +19,10 @@ public struct S3HTTPRequest: Sendable {
     public var authorities: [UInt8]?
     /// A longer answer is no answer.
     public var maxBytes: Int
-    /// How long all of it may take.
+    /// How long it may take, counted from when the network last accepted a part of the body.
     public var limit: Duration
+    /// Called, on any thread, whenever the network has accepted a part of the body.
+    package var onProgress: (@Sendable () -> Void)?
 
     public init(
         method: String, url: String, headers: [(name: String, value: String)], body: [UInt8]? = nil,

@@ -3,7 +3,7 @@ internal import Platform
 internal import Synchronization
 
 /// A large file on its way into a bucket: two parts travel while a third fills. What is smaller than one goes in one request.
-final class S3Upload: BackupUpload {
+final class S3Upload: ObservableUpload {
     private let files: S3Files
     private let name: String
     private let support: ConditionSupport
@@ -28,6 +28,7 @@ final class S3Upload: BackupUpload {
         var onTheirWay = 0
         var failure: BackupError?
         var isOver = false
+        var onProgress: (@Sendable () -> Void)?
     }
 
     init(_ files: S3Files, _ name: String, _ support: ConditionSupport) {
@@ -39,6 +40,8 @@ final class S3Upload: BackupUpload {
 
     private var client: S3Client { self.files.client }
     private var key: String { self.client.place.key(self.name) }
+
+    func onProgress(_ handler: @escaping @Sendable () -> Void) { self.state.withLock { $0.onProgress = handler } }
 
     func write(_ bytes: [UInt8]) throws(BackupError) {
         try self.state.withLock { state throws(BackupError) in
@@ -70,6 +73,7 @@ final class S3Upload: BackupUpload {
         var request = S3Request(method: "PUT", key: self.key, body: state.buffer, right: "s3:PutObject")
         request.query = [("partNumber", "\(number)"), ("uploadId", id)]
         request.tries = 8
+        request.onProgress = state.onProgress
         state.buffer = []
         state.onTheirWay += 1
         startThread(named: "s3.part") { [client = self.client, sent = self.sent, request] in

@@ -193,10 +193,11 @@ package final class MemoryFiles: BackupFiles {
     }
 }
 
-private final class MemoryUpload: BackupUpload {
+private final class MemoryUpload: ObservableUpload {
     private let files: MemoryFiles
     private let number: Int
     private let name: String
+    private let handler = Mutex<(@Sendable () -> Void)?>(nil)
 
     init(_ files: MemoryFiles, _ number: Int, _ name: String) {
         self.files = files
@@ -205,6 +206,12 @@ private final class MemoryUpload: BackupUpload {
     }
 
     func write(_ bytes: [UInt8]) throws(BackupError) { try self.files.write(bytes, to: self.number, self.name) }
-    func commit() throws(BackupError) -> BackupFile { try self.files.commit(self.number, self.name) }
     func abandon() { self.files.abandon(self.number) }
+    func onProgress(_ handler: @escaping @Sendable () -> Void) { self.handler.withLock { $0 = handler } }
+
+    /// As in a bucket, the last bytes are sent only now.
+    func commit() throws(BackupError) -> BackupFile {
+        self.handler.withLock { $0 }?()
+        return try self.files.commit(self.number, self.name)
+    }
 }

@@ -106,6 +106,7 @@ final class StrictStore: S3Transport {
 
     func send(_ call: S3HTTPRequest) throws(S3TransportError) -> S3HTTPResponse {
         let request = StrictRequest(call)
+        call.onProgress?()
         let fault = self.state.withLock { state in
             defer { state.count += 1 }
             state.requests.append("\(request.method) \(request.target)")

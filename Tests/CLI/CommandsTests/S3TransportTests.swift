@@ -70,6 +70,18 @@ import Testing
         #expect(server.body == body)
     }
 
+    @Test("Each part of a body that the network accepts counts as progress")
+    func bodyProgress() async throws {
+        let server = try BareServer(Array(Self.answer.utf8), bodySize: 1 << 20)
+        var request = S3HTTPRequest(
+            method: "PUT", url: "http://127.0.0.1:\(server.port)/", headers: [], body: [UInt8](repeating: 1, count: 1 << 20),
+            maxBytes: 100, limit: .seconds(3600))
+        let reports = Atomic(0)
+        request.onProgress = { reports.add(1, ordering: .relaxed) }
+        #expect(try await onOwnThread { try HTTPS3Transport().send(request).status } == 200)
+        #expect(reports.load(ordering: .relaxed) == 4)
+    }
+
     @Test("An answer that breaks off, wherever, is none")
     func brokenAnswers() throws {
         for count in 0..<Self.answer.utf8.count {

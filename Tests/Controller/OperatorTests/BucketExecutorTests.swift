@@ -116,6 +116,18 @@ struct BucketExecutorTests {
         #expect(phases.withLock { $0 }.isSuperset(of: ["Hashing", "Copying"]))
     }
 
+    @Test("Bytes that an upload sends after the member's stream has ended count as progress of the snapshot")
+    func uploadProgress() async throws {
+        let machine = try await Machine()
+        defer { try? RealDisk().removeTree(machine.directory) }
+        let labels = SnapshotLabels(cluster: "orders", uid: "u1", clusterID: "", member: "m", takenAt: SystemClock().now())
+        let reports = Mutex<[ActionProgress]>([])
+        try await machine.perform(.takeSnapshot(name: "s", labels: labels, endpoint: "http://127.0.0.1:1")) { progress in
+            reports.withLock { $0.append(progress) }
+        }
+        #expect(reports.withLock { $0.count { $0.phase == "verifying" && $0.isComplete } } == 2)
+    }
+
     @Test("A cluster begins with kine's table, from a path")
     func table() async throws {
         let machine = try await Machine()

@@ -13,6 +13,8 @@ public protocol SnapshotScanner: Sendable {
 public struct SnapshotStreaming: Sendable {
     let encoding: Encoding
     let scanner: any SnapshotScanner
+    /// See ``ObservableUpload``.
+    package var onUploadProgress: (@Sendable () -> Void)?
 
     public init(encoding: Encoding, scanner: any SnapshotScanner) {
         self.encoding = encoding

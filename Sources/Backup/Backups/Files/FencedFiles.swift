@@ -80,7 +80,7 @@ extension FencedFiles: BulkOperations {
     }
 }
 
-private final class FencedUpload: BackupUpload {
+private final class FencedUpload: ObservableUpload {
     private let upload: any BackupUpload
     private let files: FencedFiles
 
@@ -91,6 +91,7 @@ private final class FencedUpload: BackupUpload {
 
     func write(_ bytes: [UInt8]) throws(BackupError) { try self.upload.write(bytes) }
     func abandon() { self.upload.abandon() }
+    func onProgress(_ handler: @escaping @Sendable () -> Void) { (self.upload as? any ObservableUpload)?.onProgress(handler) }
 
     func commit() throws(BackupError) -> BackupFile {
         _ = try self.files.owned()

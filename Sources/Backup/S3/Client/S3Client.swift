@@ -140,12 +140,13 @@ final class S3Client: Sendable {
         let signature = Signer(credentials: credentials, region: region).authorization(signed, time: time)
         headers.append(("authorization", signature))
 
-        let call = S3HTTPRequest(
+        var call = S3HTTPRequest(
             method: request.method, url: "\(address.scheme)://\(address.host)\(path)" + (query.isEmpty ? "" : "?\(query)"),
             headers: headers, body: request.body, authorities: authorities,
             // An error has a few hundred bytes, whatever was asked for.
             maxBytes: max(request.maxBytes, 65_536),
             limit: (request.isLong ? self.limits.long : self.limits.short) + pace.time(for: request.carries))
+        call.onProgress = request.onProgress
         let begun = self.clock.uptime()
         do {
             let reply = try self.connection.send(call)

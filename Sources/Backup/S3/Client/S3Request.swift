@@ -21,6 +21,8 @@ struct S3Request: Sendable {
     var isLong = false
     /// How often it is sent before it has failed.
     var tries = 4
+    /// See ``S3HTTPRequest/onProgress``.
+    var onProgress: (@Sendable () -> Void)?
 
     /// Bytes that travel for it, in either direction.
     var carries: Int { (self.body?.count ?? 0) + self.brings }

@@ -1,6 +1,7 @@
 internal import AsyncHTTPClient
 internal import Backups
 internal import Certificates
+internal import Dispatch
 internal import Glibc
 internal import HTTPClients
 internal import NIOCore
@@ -43,14 +44,18 @@ struct HTTPS3Transport: S3Transport {
             if let authorities = call.authorities {
                 tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(authorities))]
             }
+            let timeout = IdleTimeout(call.limit)
+            let body = call.body.map { body in
+                Self.stream(body) {
+                    timeout.restart()
+                    call.onProgress?()
+                }
+            }
             let request = try HTTPClient.Request(
                 url: call.url, method: HTTPMethod(rawValue: call.method),
-                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: call.body.map(Self.stream),
-                tlsConfiguration: tls)
+                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body, tlsConfiguration: tls)
             let reader = ResponseAccumulator(request: request, maxBodySize: call.maxBytes)
-            let deadline = NIODeadline.now() + TimeAmount(call.limit)
-            let response = try Self.client(through: proxy).execute(request: request, delegate: reader, deadline: deadline)
-                .wait()
+            let response = try timeout.wait(for: Self.client(through: proxy).execute(request: request, delegate: reader))
             let headers = response.headers.map { ($0.name.lowercased(), $0.value) }
             return S3HTTPResponse(
                 status: Int(response.status.code), headers: Dictionary(headers) { first, _ in first },
@@ -61,10 +66,12 @@ struct HTTPS3Transport: S3Transport {
     }
 
     /// Copies a body piece by piece, as the connection takes it: at once, parts of uploads would be in memory twice.
-    private static func stream(_ body: [UInt8]) -> HTTPClient.Body {
+    /// - Parameter onProgress: Called when the connection has taken a piece.
+    private static func stream(_ body: [UInt8], onProgress: @escaping @Sendable () -> Void) -> HTTPClient.Body {
         @Sendable func write(from start: Int, _ writer: HTTPClient.Body.StreamWriter) -> EventLoopFuture<Void> {
-            let piece = body[start...].prefix(1 << 20)
+            let piece = body[start...].prefix(256 << 10)
             let (end, written) = (piece.endIndex, writer.write(.byteBuffer(ByteBuffer(bytes: piece))))
+            written.whenSuccess { onProgress() }
             guard end < body.count else { return written }
             // Through the loop, so that a connection that is full is heard before the next.
             return written.flatMapWithEventLoop { _, loop in loop.flatSubmit { write(from: end, writer) } }
@@ -86,5 +93,37 @@ struct HTTPS3Transport: S3Transport {
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
             return "its certificate is not signed by a trusted CA; set caFile or AWS_CA_BUNDLE"
         }
+    }
+}
+
+/// Ends a request that has made no progress for a time. A fixed deadline would end a large upload on a slow link.
+private final class IdleTimeout: Sendable {
+    private let limit: DispatchTimeInterval
+    private let start = DispatchTime.now()
+    private let deadline: Mutex<DispatchTime>
+
+    init(_ limit: Duration) {
+        self.limit = .nanoseconds(Int(TimeAmount(limit).nanoseconds))
+        self.deadline = Mutex(.now() + self.limit)
+    }
+
+    /// Records that the connection has taken more bytes. They may still wait in the socket's buffer, which holds megabytes, so
+    /// they also get as long as the request has taken so far.
+    func restart() {
+        let now = DispatchTime.now()
+        let elapsed = DispatchTimeInterval.nanoseconds(Int(now.uptimeNanoseconds - self.start.uptimeNanoseconds))
+        self.deadline.withLock { $0 = now + self.limit + elapsed }
+    }
+
+    /// Blocks until the task has ended, or cancels it.
+    func wait<Response: Sendable>(for task: HTTPClient.Task<Response>) throws -> Response {
+        let ended = DispatchSemaphore(value: 0)
+        task.futureResult.whenComplete { _ in ended.signal() }
+        while ended.wait(timeout: self.deadline.withLock { $0 }) == .timedOut {
+            guard self.deadline.withLock({ $0 }) <= .now() else { continue }
+            task.cancel()
+            throw HTTPClientError.deadlineExceeded
+        }
+        return try task.wait()
     }
 }

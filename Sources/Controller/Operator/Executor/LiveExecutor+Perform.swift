@@ -232,20 +232,23 @@ extension LiveExecutor {
         // The stream does not name its cluster: the status on the same connection does.
         let status = try await connection.status()
         try await store.requireSpace(for: status.dbSize)
-        let writer = try await store.begin(name, streaming: self.streaming(ofSnapshot: name, places))
+        let batch = SnapshotBatch()
+        var streaming = self.streaming(ofSnapshot: name, places)
+        streaming?.onUploadProgress = { report(batch.progress(of: status.dbSize)) }
+        let writer = try await store.begin(name, streaming: streaming)
         do {
             var labels = labels
             labels.clusterID = String(status.header.clusterID, radix: 16)
             labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
-            let batch = SnapshotBatch()
             try await connection.snapshot { chunk in
                 if let full = batch.add(chunk.blob) { try await writer.write(full) }
-                report(ActionProgress(phase: "streaming", done: batch.total, total: status.dbSize))
+                report(batch.progress(of: status.dbSize))
             }
             try await writer.write(batch.take())
             try Task.checkCancellation()
-            report(ActionProgress(phase: "verifying", done: batch.total, total: batch.total))
+            batch.finish()
+            report(batch.progress(of: status.dbSize))
             return try await writer.commit(labels)
         } catch {
             await writer.abandon()
@@ -328,9 +331,18 @@ private final class SnapshotBatch: Sendable {
     private static let size = 1 << 20
 
     private let state = Mutex<(bytes: [UInt8], total: Int64)>(([], 0))
+    private let isFinished = Atomic(false)
 
-    /// Bytes received so far.
-    var total: Int64 { self.state.withLock { $0.total } }
+    /// Records that the whole stream was received.
+    func finish() { self.isFinished.store(true, ordering: .relaxed) }
+
+    /// - Parameter size: The expected bytes of the stream.
+    func progress(of size: Int64) -> ActionProgress {
+        let total = self.state.withLock { $0.total }
+        return self.isFinished.load(ordering: .relaxed)
+            ? ActionProgress(phase: "verifying", done: total, total: total)
+            : ActionProgress(phase: "streaming", done: total, total: size)
+    }
 
     /// Returns the batch once it is full.
     func add(_ chunk: [UInt8]) -> [UInt8]? {
