@@ -200,7 +200,7 @@ struct AgedStoreTests {
         store.archiver.close()
         var paths: [String] = []
         let archiver = LogArchiver(
-            root: "/store/archive", cluster: "orders", disk: ObservedDisk(store.disk) { paths.append($0) })
+            root: "/store/archive", cluster: "orders", disk: ReadObservingDisk(store.disk) { paths.append($0) })
         try store.write(with: archiver)
         #expect(paths.count { $0.hasSuffix(".manifest.json") } == 2, "resuming reads the first and the last")
         paths = []

@@ -128,7 +128,7 @@ final class BackupHistory {
     /// A disk that reads the store while the cluster runs. `willRead` gets each path before it is listed or opened.
     func liveDisk(willRead: @escaping (String) -> Void = { _ in }) -> any Disk {
         let keyring = Keyring(remedy: "") { [identities = self.identities] in identities }
-        return DecodingDisk(ObservedDisk(self.reader, willRead: willRead), keyring: keyring, scratch: "/scratch")
+        return DecodingDisk(ReadObservingDisk(self.reader, willRead: willRead), keyring: keyring, scratch: "/scratch")
     }
 
     /// Writes enough to close several segments, and prunes from the spool what was uploaded.
@@ -288,7 +288,7 @@ final class BackupHistory {
 
 /// Reports the paths that a reader lists or opens, so that a test can act at any point of its work.
 // Unchecked: one thread runs the reader and the history.
-final class ObservedDisk: Disk, @unchecked Sendable {
+final class ReadObservingDisk: Disk, @unchecked Sendable {
     private let disk: any Disk
     private let willRead: (String) -> Void
 
