@@ -143,7 +143,10 @@ final class ArchiveHousekeeper {
             spent += self.spentPieces(among: try list(location), mirror, &closedSince, now)
         }
         self.closedSince = closedSince
-        try mirror.files.removeInAnyOrder(spent)
+        // Pieces only take space, so the check has succeeded without this. The next one tries again.
+        do throws(BackupError) { try mirror.files.removeInAnyOrder(spent) } catch {
+            self.news.append("pieces of closed WAL segments could not be removed: \(error.message)")
+        }
     }
 
     private func findLostSegments(
