@@ -111,6 +111,11 @@ struct ChangingArchiveTests {
         var request = RestoreRequest(from: [backups.path], to: "/out", target: .beforeDelete("k"))
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
         #expect(error?.code == .damaged && error?.what.contains("--allow-damaged-log") == true)
+        // Recovering deleted keys overwrites nothing, and only warns.
+        var tolerant = request
+        tolerant.toleratesHiddenDeletions = true
+        let report = try Restore.resolve(tolerant, disk: disk)
+        #expect(report.revision == 6 && report.omitted.contains { $0.contains("may have been deleted again") })
         request.allowsDamagedLog = true
         #expect(try Restore.resolve(request, disk: disk).revision == 6)
     }

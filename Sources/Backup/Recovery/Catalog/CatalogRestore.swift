@@ -102,7 +102,8 @@ struct CatalogRestore {
             if case .beforeDelete = target, let gap = path.gap, gap.cause == .damagedArchive, self.request.sources.isEmpty,
                 !self.request.allowsDamagedLog
             {
-                throw RecoveryError(gap)
+                guard self.request.toleratesHiddenDeletions else { throw RecoveryError(gap) }
+                request.chosen?.losses.append("\(gap.message); the key may have been deleted again after that")
             }
             do throws(RecoveryError) {
                 return try work(request, self.reader.inventory.disk)

@@ -104,6 +104,7 @@ public struct Undeletion: Sendable {
         let now = try OpenedPoint(DiffPoint(snapshot), scratch: "", disk: disk, progress: progress)
         var request = RestoreRequest(from: sources, to: scratch, target: question.target)
         request.backups = backups
+        request.toleratesHiddenDeletions = true
         let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
         let old = OpenedPoint(file, revision: report.revision, disk: disk)
         let reasons =

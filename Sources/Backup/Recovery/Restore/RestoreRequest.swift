@@ -34,6 +34,8 @@ public struct RestoreRequest: Sendable, Hashable {
     /// Uses a damaged log, or an archive with a gap, up to the damage.
     public var allowsDamagedLog = false
     package var cancellation: Cancellation?
+    /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
+    package var toleratesHiddenDeletions = false
     /// What the catalog chose of the backups.
     var chosen: ChosenBackups?
     /// For a target before a deletion: its revision, if that is known already.
