@@ -220,6 +220,17 @@ struct SlowDiskTests {
         #expect(try cluster.run(upTo: .seconds(1)) { candidate.core.isLeader })
     }
 
+    @Test("Rows that a defragmentation has made durable do not hold back later writes")
+    func backlogAfterDefragmentation() throws {
+        let (cluster, _) = try Self.started(1) { $0.maximumUnsyncedBytes = 1000 }
+        cluster.defragmentationTime = .milliseconds(500)
+        let defragmentation = cluster.call(0, .defragment)
+        try cluster.step()
+        #expect(Self.succeeded(try cluster.ask(0, Self.put("a", size: 2000))))
+        #expect(try cluster.run { cluster.answers[defragmentation] != nil })
+        #expect(Self.succeeded(try cluster.ask(0, Self.put("b"))))
+    }
+
     @Test("The first failed sync stops the member", arguments: [true, false])
     func failedSync(ofLog: Bool) throws {
         let (cluster, _) = try Self.started(1)

@@ -128,6 +128,8 @@ final class MemberFiles {
             step = try self.backend.beginDefragmentation()
         }
         self.committedRevision = store.revision
+        // The copy is durable when it replaces the file. No sync follows, so its rows would count as a backlog for good.
+        if step == nil { self.syncedBytes = self.backend.committedBytes }
         return step
     }
 
