@@ -15,6 +15,8 @@ struct CatalogRestore {
     /// Its sources are those besides the backups, such as the data of surviving members.
     private let request: RestoreRequest
     private var reader: CatalogReader
+    /// What the search for a deletion could not read. The restore that follows it reports this.
+    private var searchWarning: String?
 
     /// Nil if the request has no backups, and none of its sources is a backup store.
     init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
@@ -103,8 +105,9 @@ struct CatalogRestore {
                 !self.request.allowsDamagedLog
             {
                 guard self.request.toleratesHiddenDeletions else { throw RecoveryError(gap) }
-                request.chosen?.losses.append("\(gap.message); the key may have been deleted again after that")
+                self.searchWarning = "\(gap.message); the key may have been deleted again after that"
             }
+            if let warning = self.searchWarning { request.chosen?.losses.append(warning) }
             do throws(RecoveryError) {
                 return try work(request, self.reader.inventory.disk)
             } catch {
