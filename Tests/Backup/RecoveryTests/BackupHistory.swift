@@ -5,6 +5,7 @@ import Digests
 import Domain
 import EtcdWire
 import FakeBackupStore
+import Glibc
 import Platform
 import Store
 import WriteAheadLog
@@ -287,10 +288,12 @@ final class BackupHistory {
 }
 
 /// Reports the paths that a reader lists or opens, so that a test can act at any point of its work.
-// Unchecked: one thread runs the reader and the history.
+/// Downloads that run ahead on other threads are not reported: their order is not deterministic.
+// Unchecked: `willRead` is called only on the thread that created the disk.
 final class ReadObservingDisk: Disk, @unchecked Sendable {
     private let disk: any Disk
     private let willRead: (String) -> Void
+    private let thread = pthread_self()
 
     init(_ disk: any Disk, willRead: @escaping (String) -> Void) {
         self.disk = disk
@@ -298,12 +301,12 @@ final class ReadObservingDisk: Disk, @unchecked Sendable {
     }
 
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
-        if mode == .read { self.willRead(path) }
+        if mode == .read, pthread_self() == self.thread { self.willRead(path) }
         return try self.disk.open(path, mode)
     }
 
     func list(_ path: String) throws(DiskError) -> [String] {
-        self.willRead(path)
+        if pthread_self() == self.thread { self.willRead(path) }
         return try self.disk.list(path)
     }
 
