@@ -106,7 +106,7 @@ public final class S3Files: BackupFiles {
         let files = found.compactMap { found -> BackupFile? in
             guard found.name.hasPrefix(start) else { return nil }
             var file = found
-            file.name = String(found.name.dropFirst(start.count))
+            file.name = String(Substring(found.name.utf8.dropFirst(start.utf8.count)))
             return isFileName(file.name) && !file.name.hasPrefix(ConditionalWriteProbe.prefix) ? file : nil
         }
         return files.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }

@@ -19,7 +19,7 @@ public struct S3HTTPRequest: Sendable {
     public var authorities: [UInt8]?
     /// A longer answer is no answer.
     public var maxBytes: Int
-    /// How long it may take, counted from when the network last accepted a part of the body.
+    /// How long it may take, counted from when a part of the request or of the response was last transferred.
     public var limit: Duration
     /// Called, on any thread, whenever the network has accepted a part of the body.
     package var onProgress: (@Sendable () -> Void)?

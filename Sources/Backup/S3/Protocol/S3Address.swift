@@ -130,6 +130,8 @@ private func isLetterOrDigit(_ byte: UInt8) -> Bool {
 
 /// Whether a text is a name as `BackupFiles` says: of parts between single `/`, none of which is `.` or `..`.
 func isFileName(_ text: String) -> Bool {
-    text.utf8.count <= 900 && text.utf8.allSatisfy { $0 >= 32 && $0 != 127 }
-        && text.split(separator: "/", omittingEmptySubsequences: false).allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
+    let bytes = Array(text.utf8)
+    let parts = bytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+    return bytes.count <= 900 && bytes.allSatisfy { $0 >= 32 && $0 != 127 }
+        && parts.allSatisfy { part in part.count > 2 || !part.allSatisfy { $0 == UInt8(ascii: ".") } }
 }

@@ -83,9 +83,10 @@ struct S3Response: Sendable {
 }
 
 func unquoted(_ tag: String) -> String {
-    var tag = tag.hasPrefix("W/") ? tag.dropFirst(2) : tag[...]
-    if tag.count >= 2, tag.first == "\"", tag.last == "\"" { tag = tag.dropFirst().dropLast() }
-    return String(tag)
+    var bytes = tag.utf8.dropFirst(tag.hasPrefix("W/") ? 2 : 0)
+    let quote = UInt8(ascii: "\"")
+    if bytes.count >= 2, bytes.first == quote, bytes.last == quote { bytes = bytes.dropFirst().dropLast() }
+    return String(Substring(bytes))
 }
 
 /// Whether a text can be a region's name. It becomes part of a host's name.

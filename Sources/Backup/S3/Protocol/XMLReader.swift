@@ -17,13 +17,20 @@ struct XMLReader {
     private static let deepest = 16
     private static let maxElements = 100_000
 
-    private var rest: ArraySlice<UInt8>
+    private let bytes: [UInt8]
+    private var position = 0
     private var count = 0
+
+    private init(_ bytes: [UInt8]) {
+        self.bytes = bytes
+    }
+
+    private var rest: ArraySlice<UInt8> { self.bytes[self.position...] }
 
     /// The root of a whole document, or nil where it is none.
     static func read(_ bytes: [UInt8]) -> XMLElement? {
-        var reader = XMLReader(rest: bytes[...])
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { reader.rest = reader.rest.dropFirst(3) }
+        var reader = XMLReader(bytes)
+        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { reader.position = 3 }
         guard reader.skipMisc(), reader.skip("<"), let root = reader.element(depth: 1), reader.skipMisc(), reader.rest.isEmpty
         else { return nil }
         return root
@@ -33,15 +40,14 @@ struct XMLReader {
     private mutating func element(depth: Int) -> XMLElement? {
         self.count += 1
         guard depth <= Self.deepest, self.count <= Self.maxElements, let tag = self.name() else { return nil }
-        var element = XMLElement(name: tag.split(separator: ":").last.map(String.init) ?? tag)
+        let local = tag.lastIndex(of: UInt8(ascii: ":")).map { tag[($0 + 1)...] } ?? tag
+        var element = XMLElement(name: String(decoding: local, as: UTF8.self))
         guard let isEmpty = self.restOfTag() else { return nil }
         if isEmpty { return element }
         var text: [UInt8] = []
         while true {
-            guard let open = self.rest.firstIndex(of: UInt8(ascii: "<")), Self.unescape(self.rest[..<open], into: &text) else {
-                return nil
-            }
-            self.rest = self.rest[open...]
+            let run = self.take { $0 != UInt8(ascii: "<") }
+            guard Self.unescape(run, into: &text) else { return nil }
             if self.skip("</") {
                 guard self.name() == tag else { return nil }
                 self.skipSpace()
@@ -53,7 +59,7 @@ struct XMLReader {
             } else if self.skip("<![CDATA[") {
                 guard let end = self.rest.firstRange(of: Array("]]>".utf8)) else { return nil }
                 text += self.rest[..<end.lowerBound]
-                self.rest = self.rest[end.upperBound...]
+                self.position = end.upperBound
             } else {
                 guard self.skip("<"), let child = self.element(depth: depth + 1) else { return nil }
                 element.children.append(child)
@@ -71,15 +77,21 @@ struct XMLReader {
             self.skipSpace()
             guard self.skip("=") else { return nil }
             self.skipSpace()
-            guard let quote = self.rest.popFirst(), quote == UInt8(ascii: "\"") || quote == UInt8(ascii: "'"),
-                let end = self.rest.firstIndex(of: quote)
+            guard let quote = self.rest.first, quote == UInt8(ascii: "\"") || quote == UInt8(ascii: "'"),
+                let end = self.rest.dropFirst().firstIndex(of: quote)
             else { return nil }
-            self.rest = self.rest[(end + 1)...]
+            self.position = end + 1
         }
     }
 
-    private mutating func name() -> String? {
-        let name = self.rest.prefix { byte in
+    private mutating func take(while isIncluded: (UInt8) -> Bool) -> ArraySlice<UInt8> {
+        let start = self.position
+        while self.position < self.bytes.count, isIncluded(self.bytes[self.position]) { self.position += 1 }
+        return self.bytes[start..<self.position]
+    }
+
+    private mutating func name() -> ArraySlice<UInt8>? {
+        let name = self.take { byte in
             switch byte {
             case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),
                 UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: "."),
@@ -88,9 +100,7 @@ struct XMLReader {
             default: false
             }
         }
-        guard !name.isEmpty else { return nil }
-        self.rest = self.rest[name.endIndex...]
-        return String(decoding: name, as: UTF8.self)
+        return name.isEmpty ? nil : name
     }
 
     /// Space, comments and `<?xml …?>` around the root.
@@ -108,19 +118,22 @@ struct XMLReader {
     }
 
     private mutating func skipSpace() {
-        self.rest = self.rest.drop { [0x20, 0x09, 0x0A, 0x0D].contains($0) }
+        _ = self.take { $0 == 0x20 || $0 == 0x09 || $0 == 0x0A || $0 == 0x0D }
     }
 
-    private mutating func skip(_ text: StaticString) -> Bool {
-        let text = text.description.utf8
-        guard self.rest.starts(with: text) else { return false }
-        self.rest = self.rest.dropFirst(text.count)
+    private mutating func skip(_ text: String) -> Bool {
+        var end = self.position
+        for byte in text.utf8 {
+            guard end < self.bytes.count, self.bytes[end] == byte else { return false }
+            end += 1
+        }
+        self.position = end
         return true
     }
 
     private mutating func skip(through text: String) -> Bool {
         guard let end = self.rest.firstRange(of: Array(text.utf8)) else { return false }
-        self.rest = self.rest[end.upperBound...]
+        self.position = end.upperBound
         return true
     }
 

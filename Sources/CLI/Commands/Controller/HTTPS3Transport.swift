@@ -26,6 +26,8 @@ struct HTTPS3Transport: S3Transport {
                 $0.httpVersion = .http1Only
                 // Stores close idle connections, and a request on such a connection is lost.
                 $0.connectionPool.idleTimeout = .seconds(5)
+                // A restore reads many files at a time, and uploads of the WAL must not wait behind it.
+                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
                 $0.proxy = proxy?.configuration
             }
             clients[proxy] = client
@@ -47,19 +49,15 @@ struct HTTPS3Transport: S3Transport {
             let timeout = IdleTimeout(call.limit)
             let body = call.body.map { body in
                 Self.stream(body) {
-                    timeout.restart()
+                    timeout.restartAfterWrite()
                     call.onProgress?()
                 }
             }
             let request = try HTTPClient.Request(
                 url: call.url, method: HTTPMethod(rawValue: call.method),
                 headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body, tlsConfiguration: tls)
-            let reader = ResponseAccumulator(request: request, maxBodySize: call.maxBytes)
-            let response = try timeout.wait(for: Self.client(through: proxy).execute(request: request, delegate: reader))
-            let headers = response.headers.map { ($0.name.lowercased(), $0.value) }
-            return S3HTTPResponse(
-                status: Int(response.status.code), headers: Dictionary(headers) { first, _ in first },
-                body: response.body.map { Array($0.readableBytesView) } ?? [])
+            let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
+            return try timeout.wait(for: Self.client(through: proxy).execute(request: request, delegate: reader))
         } catch {
             throw S3TransportError(Self.reason(error, call.limit) + (proxy.map { " (through the proxy \($0))" } ?? ""))
         }
@@ -87,7 +85,7 @@ struct HTTPS3Transport: S3Transport {
         case let error as HTTPClientError where error == .deadlineExceeded: return "no response within \(limit)"
         case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
-        case is ResponseAccumulator.ResponseTooBigError: return "it sent more than was requested"
+        case is ResponseReader.TooLarge: return "it sent more than was requested"
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
@@ -96,7 +94,48 @@ struct HTTPS3Transport: S3Transport {
     }
 }
 
-/// Ends a request that has made no progress for a time. A fixed deadline would end a large upload on a slow link.
+/// Collects a response, and reports its progress.
+private final class ResponseReader: HTTPClientResponseDelegate {
+    struct TooLarge: Error {}
+
+    /// How many bytes count as progress. A store that sends fewer within the timeout is treated as stalled.
+    private static let progressBytes = 16 << 10
+
+    private let maxBytes: Int
+    private let onProgress: @Sendable () -> Void
+    private let response = Mutex(S3HTTPResponse(status: 0, headers: [:], body: []))
+
+    init(maxBytes: Int, onProgress: @escaping @Sendable () -> Void) {
+        self.maxBytes = maxBytes
+        self.onProgress = onProgress
+    }
+
+    func didReceiveHead(task: HTTPClient.Task<S3HTTPResponse>, _ head: HTTPResponseHead) -> EventLoopFuture<Void> {
+        self.response.withLock { response in
+            response.status = Int(head.status.code)
+            response.headers = Dictionary(head.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first }
+        }
+        return task.eventLoop.makeSucceededVoidFuture()
+    }
+
+    func didReceiveBodyPart(task: HTTPClient.Task<S3HTTPResponse>, _ buffer: ByteBuffer) -> EventLoopFuture<Void> {
+        let fits = self.response.withLock { response in
+            guard buffer.readableBytes <= self.maxBytes - response.body.count else { return false }
+            if response.body.isEmpty, let length = response.headers["content-length"].flatMap({ Int($0) }) {
+                response.body.reserveCapacity(min(max(0, length), self.maxBytes))
+            }
+            let before = response.body.count / Self.progressBytes
+            response.body.append(contentsOf: buffer.readableBytesView)
+            if response.body.count / Self.progressBytes > before { self.onProgress() }
+            return true
+        }
+        return fits ? task.eventLoop.makeSucceededVoidFuture() : task.eventLoop.makeFailedFuture(TooLarge())
+    }
+
+    func didFinishRequest(task: HTTPClient.Task<S3HTTPResponse>) -> S3HTTPResponse { self.response.withLock { $0 } }
+}
+
+/// Ends a request that has made no progress for a time. A fixed deadline would end a large transfer on a slow link.
 private final class IdleTimeout: Sendable {
     private let limit: DispatchTimeInterval
     private let start = DispatchTime.now()
@@ -107,9 +146,15 @@ private final class IdleTimeout: Sendable {
         self.deadline = Mutex(.now() + self.limit)
     }
 
+    /// Records that bytes have arrived.
+    func restart() {
+        let deadline = DispatchTime.now() + self.limit
+        self.deadline.withLock { $0 = deadline }
+    }
+
     /// Records that the connection has taken more bytes. They may still wait in the socket's buffer, which holds megabytes, so
     /// they also get as long as the request has taken so far.
-    func restart() {
+    func restartAfterWrite() {
         let now = DispatchTime.now()
         let elapsed = DispatchTimeInterval.nanoseconds(Int(now.uptimeNanoseconds - self.start.uptimeNanoseconds))
         self.deadline.withLock { $0 = now + self.limit + elapsed }
