@@ -60,11 +60,15 @@ import Testing
         #expect(self.bucket.reads.reduce(0) { $0 + $1.count } == bytes.count)
     }
 
-    @Test func whoReadsInOrderFetchesMoreAtOnce() throws {
-        self.bucket.fill("x", Self.bytes(10 << 20))
+    @Test("A sequential reader is served by larger requests that are made ahead of it, and no byte is fetched twice")
+    func sequentialReads() throws {
+        let bytes = Self.bytes(10 << 20)
+        self.bucket.fill("x", bytes)
         let file = try self.disk.open("s3://bucket/x", .read)
-        for block in 0..<10 as Range<Int64> { _ = try file.read(at: block << 20, count: 1 << 20) }
-        #expect(self.bucket.reads.map { $0.count >> 20 } == [1, 2, 4, 3])
+        #expect(try file.read(at: 0, count: 1 << 20) == Array(bytes[..<(1 << 20)]))
+        #expect(self.bucket.reads.count == 1, "a reader may need only the header")
+        #expect(try file.read(at: 1 << 20, count: 9 << 20) == Array(bytes[(1 << 20)...]))
+        #expect(self.bucket.reads.map { $0.count >> 20 }.sorted() == [1, 2, 3, 4])
     }
 
     @Test func directoriesAreWhatHasFilesBelow() throws {

@@ -20,6 +20,6 @@ struct ConcurrentReadsTests {
                 throw BackupError(.unavailable, "no response")
             }
         }
-        #expect(error?.code == .unavailable && calls.withLock { $0 } <= 8)
+        #expect(error?.code == .unavailable && calls.withLock { $0 } <= 16)
     }
 }

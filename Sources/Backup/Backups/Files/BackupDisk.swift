@@ -17,7 +17,7 @@ public struct BackupDisk: Disk {
     private let fetched: FetchedFiles
     private var listings: Listings?
     /// Whether files are opened as they were listed, without another look.
-    private var opensListed = false
+    package private(set) var opensListed = false
 
     /// - Parameters:
     ///   - scratch: A directory of the disk, made where it is needed, with room for a snapshot and 200 MiB.
@@ -34,9 +34,25 @@ public struct BackupDisk: Disk {
     /// Whoever reads one that has changed since then fails.
     package func forOneLook() -> BackupDisk {
         var disk = self
-        disk.listings = Listings()
+        disk.listings = nil
+        return disk.asListed()
+    }
+
+    /// The same, but with the listings that this disk keeps, if it keeps any.
+    package func asListed() -> BackupDisk {
+        var disk = self
+        disk.listings = self.listings ?? Listings()
         disk.opensListed = true
         return disk
+    }
+
+    /// The files that are directly in a directory of a bucket, and their store; nil for any other path, and after an error.
+    func files(in path: String) -> (store: any BackupFiles, files: [BackupFile])? {
+        guard SnapshotLocation.isInBucket(path), let place = try? self.place(path, "list"),
+            let found = try? self.below(place, path, "list")
+        else { return nil }
+        let folderLength = found.prefix.utf8.count
+        return (place.files, found.files.filter { !$0.name.utf8.dropFirst(folderLength).contains(UInt8(ascii: "/")) })
     }
 
     /// See ``BackupStores/reading(bucketOf:)``.
@@ -64,7 +80,7 @@ public struct BackupDisk: Disk {
 
     public func list(_ path: String) throws(DiskError) -> [String] {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.list(path) }
-        let found = try self.below(try self.place(path, "list"), path, "list", onlyNames: true)
+        let found = try self.below(try self.place(path, "list"), path, "list")
         guard !found.files.isEmpty else { throw DiskError("list", path, ENOENT) }
         var names: [String] = []
         for file in found.files {
@@ -72,7 +88,8 @@ public struct BackupDisk: Disk {
             let name = file.name.utf8.dropFirst(found.prefix.utf8.count).prefix { $0 != UInt8(ascii: "/") }
             if let name = String(name), !name.isEmpty, name != names.last { names.append(name) }
         }
-        return Set(names).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        names.sort { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        return names.indices.filter { $0 == 0 || names[$0] != names[$0 - 1] }.map { names[$0] }
     }
 
     public func stat(_ path: String) throws(DiskError) -> FileInfo? {
@@ -124,16 +141,15 @@ public struct BackupDisk: Disk {
         return try DiskError.of("stat", path) { () throws(BackupError) in try place.files.stat(place.name) }
     }
 
-    /// All files below a directory, and what their names begin with.
-    /// - Parameter onlyNames: Where no list is kept, a folder may stand for all that is in it: an archive has thousands of
-    ///   files.
+    /// The files below a directory, and what their names begin with. Where no listing is kept, a folder stands for all that is
+    /// in it: an archive has thousands of files.
     private func below(
-        _ place: (files: any BackupFiles, name: String), _ path: String, _ operation: String, onlyNames: Bool = false
+        _ place: (files: any BackupFiles, name: String), _ path: String, _ operation: String
     ) throws(DiskError) -> (files: [BackupFile], prefix: String) {
         let prefix = place.name.isEmpty ? "" : "\(place.name)/"
         if let known = self.listings?.files(prefix, of: place.files.uri) { return (known, prefix) }
         let files = try DiskError.of(operation, path) { () throws(BackupError) in
-            try onlyNames && self.listings == nil ? place.files.entries(prefix) : place.files.list(prefix)
+            try self.listings == nil ? place.files.entries(prefix) : place.files.list(prefix)
         }
         self.listings?.add(files, prefix, of: place.files.uri)
         return (files, prefix)
@@ -206,7 +222,11 @@ private final class StoredFile: DiskFile {
         var (position, rest) = (offset, min(Int64(max(0, count)), max(0, self.file.size - offset)))
         while rest > 0 {
             let block = position / ScratchBlocks.size
-            let ahead = self.order.withLock { $0.ahead(of: block) }
+            let (ahead, isSequential) = self.order.withLock { order in
+                let isNext = order.isNext(block)
+                return (order.ahead(of: block), isNext)
+            }
+            if isSequential { self.file.prefetch(from: block + Int64(ahead), path: self.path) }
             let start = position - block * ScratchBlocks.size
             let part = try self.file.read(
                 block, at: start, count: Int(min(rest, ScratchBlocks.size - start)), ahead: ahead, path: self.path)
@@ -236,10 +256,13 @@ struct ReadOrder {
     private var last: Int64 = -1
     private var count = 1
 
+    /// Whether a block follows the one that was read last.
+    func isNext(_ block: Int64) -> Bool { self.last >= 0 && block == self.last + 1 }
+
     /// - Returns: How many blocks to fetch, with this one, if it is not there yet.
     mutating func ahead(of block: Int64) -> Int {
         if block == self.last { return self.count }
-        self.count = block == self.last + 1 && self.last >= 0 ? min(self.count * 2, Self.most) : 1
+        self.count = self.isNext(block) ? min(self.count * 2, Self.most) : 1
         self.last = block
         return self.count
     }

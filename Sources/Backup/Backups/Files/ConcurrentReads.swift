@@ -4,21 +4,19 @@ internal import Synchronization
 
 /// Reads many small files of a backup store. In a bucket each takes a round trip, so several are read at a time.
 package enum ConcurrentReads {
-    /// As many as the HTTP client keeps connections to one host.
-    private static let threadCount = 8
-    /// Up to this many are not worth starting threads for.
-    private static let serialLimit = 32
+    /// How many are read at a time. The HTTP client keeps enough connections to one host for this and for uploads.
+    private static let maxConcurrency = 16
 
-    /// Calls `read` for each item. Blocks.
+    /// Calls `read` for each item, for the first one on the caller's thread. Blocks.
     /// - Parameter path: Of the store, or of anything in it.
     /// - Returns: The results, in the order of the items.
     /// - Throws: The first error. No further read is started after it.
     package static func map<Item: Sendable, Value: Sendable>(
         _ items: [Item], in path: String, _ read: @escaping @Sendable (Item) throws(BackupError) -> Value
     ) throws(BackupError) -> [Value] {
-        guard SnapshotLocation.isInBucket(path), items.count > Self.serialLimit else { return try items.map(read) }
+        guard SnapshotLocation.isInBucket(path), items.count > 1 else { return try items.map(read) }
         let (results, group) = (Results<Value>(count: items.count), DispatchGroup())
-        for _ in 0..<Self.threadCount {
+        for _ in 1..<min(items.count, Self.maxConcurrency) {
             group.enter()
             startThread(named: "backups.fetch") {
                 while let index = results.takeIndex() {
@@ -27,6 +25,7 @@ package enum ConcurrentReads {
                 group.leave()
             }
         }
+        results.set(Result { () throws(BackupError) in try read(items[0]) }, at: 0)
         group.wait()
         return try results.all.get()
     }
@@ -34,7 +33,7 @@ package enum ConcurrentReads {
     private final class Results<Value: Sendable>: Sendable {
         private struct State {
             var values: [Value?]
-            var next = 0
+            var next = 1
             var error: BackupError?
         }
 

@@ -140,6 +140,9 @@ final class FetchedFile: Sendable {
         case fetch(Range<Int64>, DispatchGroup)
     }
 
+    /// How many blocks ahead of a sequential reader are downloaded.
+    private static let prefetchWindow: Int64 = 16
+
     let file: BackupFile
     let files: any BackupFiles
     private let scratch: ScratchBlocks
@@ -160,8 +163,8 @@ final class FetchedFile: Sendable {
     /// Whether it is kept in memory.
     var isSmall: Bool { self.size <= 4096 }
 
-    /// How many blocks of the scratch file it takes.
-    var keptBlocks: Int { self.blocks.withLock { $0.kept.count } }
+    /// How many blocks of the scratch file it takes, once those that are being downloaded have arrived.
+    var keptBlocks: Int { self.blocks.withLock { $0.kept.count + $0.coming.count } }
 
     /// Reads a part of one block.
     /// - Parameter ahead: How many blocks to fetch, where this one is not there.
@@ -175,6 +178,25 @@ final class FetchedFile: Sendable {
                 var kept: [Int64: Int64] = [:]
                 defer { self.end(range, kept, group) }
                 try self.fetch(range, into: &kept, path)
+            }
+        }
+    }
+
+    /// Starts to download the blocks from one on, in parallel requests. Errors are left for the reader to meet.
+    func prefetch(from first: Int64, path: String) {
+        let blockCount = (self.size + ScratchBlocks.size - 1) / ScratchBlocks.size
+        for block in stride(from: first, to: min(first + Self.prefetchWindow, blockCount), by: 1) {
+            guard self.blocks.withLock({ $0.kept[block] == nil && $0.coming[block] == nil }) else { continue }
+            guard self.scratch.prefetchSlots.wait(timeout: .now()) == .success else { return }
+            guard case .fetch(let range, let group) = self.step(block, ReadOrder.most) else {
+                self.scratch.prefetchSlots.signal()
+                continue
+            }
+            startThread(named: "prefetch") {
+                var kept: [Int64: Int64] = [:]
+                try? self.fetch(range, into: &kept, path)
+                self.scratch.prefetchSlots.signal()
+                self.end(range, kept, group)
             }
         }
     }
@@ -238,6 +260,9 @@ final class ScratchBlocks: Sendable {
         /// The first place that was never used.
         var end: Int64 = 0
     }
+
+    /// Limits the downloads that no reader waits for yet, of all files together. Each has its blocks in memory.
+    let prefetchSlots = DispatchSemaphore(value: 6)
 
     private let directory: String
     private let disk: any Disk
