@@ -40,9 +40,16 @@ public struct FileSnapshotStore: SnapshotStore {
     public func conflict(
         of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
     ) async throws(BackupError) -> OwnershipConflict? {
-        let files = self.directory.files
+        let directory = self.directory
         return try await self.threads.store.run { () throws(BackupError) in
-            try StoreOwners.conflict(of: owner, in: files, among: snapshots, claiming: claiming)
+            let conflict = try StoreOwners.conflict(of: owner, in: directory.files, among: snapshots, claiming: claiming)
+            // The index is kept by whoever owns the store. Without it, listings are only slower.
+            if claiming, conflict == nil, SnapshotLocation.isInBucket(directory.path),
+                directory.known.takeIndexUpdate(at: directory.path)
+            {
+                try? SnapshotIndex.update(in: directory.files)
+            }
+            return conflict
         }
     }
 

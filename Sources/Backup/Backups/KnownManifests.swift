@@ -16,6 +16,8 @@ public final class KnownManifests: Sendable {
         var links: [String: SnapshotDirectory.Link] = [:]
         /// What all of it amounted to; nil where anything was wrong, since that may pass.
         var catalog: SnapshotDirectory.Catalog?
+        /// How many of the manifests the ``SnapshotIndex`` may lack.
+        var unindexedCount = 0
     }
 
     private struct State {
@@ -31,6 +33,15 @@ public final class KnownManifests: Sendable {
 
     subscript(path: String) -> Directory {
         self.state.withLock { $0.recent[path] ?? $0.older[path] } ?? Directory()
+    }
+
+    /// Whether the index of a store should be written again. The next call says so only after more manifests were read.
+    func takeIndexUpdate(at path: String) -> Bool {
+        self.state.withLock { state in
+            guard state.recent[path]?.unindexedCount ?? 0 >= SnapshotIndex.updateThreshold else { return false }
+            state.recent[path]?.unindexedCount = 0
+            return true
+        }
     }
 
     func keep(_ directory: Directory, at path: String) {

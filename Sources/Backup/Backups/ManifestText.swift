@@ -13,7 +13,7 @@ package enum SealedText {
         return Array(body) + Array("\(self.opening)\(sha256(body))\(self.closing)".utf8)
     }
 
-    package static func read(_ bytes: [UInt8], of path: String) throws(BackupError) -> Node {
+    package static func read(_ bytes: [UInt8], of path: String, limits: Limits = Limits()) throws(BackupError) -> Node {
         let seal = self.opening.utf8.count + 64 + self.closing.utf8.count
         let body = bytes.dropLast(seal)
         guard bytes.suffix(seal).elementsEqual("\(self.opening)\(sha256(body))\(self.closing)".utf8) else {
@@ -21,7 +21,7 @@ package enum SealedText {
                 .damaged, "\(path): at byte \(body.count): the checksum at its end does not match its content")
         }
         do {
-            return try Node.read(json: bytes)
+            return try Node.read(json: bytes, limits: limits)
         } catch {
             throw BackupError(.damaged, "\(path): \(error)")
         }

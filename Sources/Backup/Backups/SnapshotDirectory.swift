@@ -6,7 +6,7 @@ internal import YAML
 /// `NAME.snapshot` is the file as etcd's own tools read it, `NAME.manifest.json` describes it, and `chain.json` lists what was
 /// removed on purpose. `.NAME.manifest.json.tmp` says that a snapshot is being written: it is there before the snapshot has its
 /// name, and goes once the manifest has its own. `.NAME.owner` says which cluster owns a snapshot, and overrides its manifest,
-/// which cannot change: the next manifest holds its hash.
+/// which cannot change: the next manifest holds its hash. A bucket may also have a ``SnapshotIndex``.
 package struct SnapshotDirectory: Sendable {
     static let snapshotSuffix = ".snapshot"
     static let manifestSuffix = ".manifest.json"
@@ -97,15 +97,19 @@ package struct SnapshotDirectory: Sendable {
             let entries = try self.files.entries("").filter { $0.name != Self.archiveName }
             let files = Dictionary(entries.map { ($0.name, Self.identity($0)) }) { $1 }
             if let catalog = before.catalog, before.files == files { return catalog }
-            let catalog = try self.catalog(of: entries, files, before)
+            // Only the first listing uses the index, so that it never hides damage that reading a manifest has found.
+            let index = before.files.isEmpty && !readsAll ? SnapshotIndex(among: entries, of: self.files) : SnapshotIndex()
+            let catalog = try self.catalog(of: entries, files, before, index)
             if catalog.isMoving, attempt < 3 {
                 attempt += 1
                 continue
             }
             // What was wrong may have been the disk's mood: it is looked at again.
             let isSound = catalog.damaged.isEmpty && !catalog.isMoving
-            self.known.keep(
-                KnownManifests.Directory(files: files, links: catalog.links, catalog: isSound ? catalog : nil), at: self.path)
+            var known = KnownManifests.Directory(files: files, links: catalog.links, catalog: isSound ? catalog : nil)
+            let added = catalog.links.filter { before.links[$0.key] != $0.value }.keys.compactMap { files[Self.manifest($0)] }
+            known.unindexedCount = before.unindexedCount + added.count { index[$0] == nil }
+            self.known.keep(known, at: self.path)
             return catalog
         }
     }
@@ -118,11 +122,11 @@ package struct SnapshotDirectory: Sendable {
     }
 
     private func catalog(
-        of entries: [BackupFile], _ files: [String: BackupFile], _ before: KnownManifests.Directory
+        of entries: [BackupFile], _ files: [String: BackupFile], _ before: KnownManifests.Directory, _ index: SnapshotIndex
     ) throws(BackupError) -> Catalog {
         var catalog = Catalog()
         catalog.manifests = Set(entries.compactMap { Self.name(in: $0.name, "", Self.manifestSuffix) })
-        let links = try self.links(of: catalog.manifests.filter { !$0.hasPrefix(".") }.sorted(), files, before)
+        let links = try self.links(of: catalog.manifests.filter { !$0.hasPrefix(".") }.sorted(), files, before, index)
         for entry in entries {
             catalog.newest = max(catalog.newest, entry.modified)
             if entry.name.hasPrefix(".") {
@@ -178,7 +182,7 @@ package struct SnapshotDirectory: Sendable {
 
     /// The manifests of snapshots, or why each cannot be read. Only those that are new or changed are read.
     private func links(
-        of names: [String], _ files: [String: BackupFile], _ before: KnownManifests.Directory
+        of names: [String], _ files: [String: BackupFile], _ before: KnownManifests.Directory, _ index: SnapshotIndex
     ) throws(BackupError) -> [String: Result<Link, BackupError>] {
         var links: [String: Result<Link, BackupError>] = [:]
         for name in names {
@@ -188,7 +192,7 @@ package struct SnapshotDirectory: Sendable {
         }
         let unknown = names.filter { links[$0] == nil }
         let read = try ConcurrentReads.map(unknown, in: self.path) { name throws(BackupError) -> Result<Link, BackupError> in
-            do throws(BackupError) { return .success(try self.readLink(name, files)) } catch {
+            do throws(BackupError) { return .success(try self.readLink(name, files, index)) } catch {
                 if error.isPassing { throw error }
                 return .failure(error)
             }
@@ -228,12 +232,16 @@ package struct SnapshotDirectory: Sendable {
         }
     }
 
-    private func readLink(_ name: String, _ files: [String: BackupFile]) throws(BackupError) -> Link {
+    private func readLink(_ name: String, _ files: [String: BackupFile], _ index: SnapshotIndex) throws(BackupError) -> Link {
+        func contents(of file: String) throws(BackupError) -> [UInt8] {
+            if let listed = files[file], let bytes = index[listed] { return bytes }
+            return try self.read(file)
+        }
         let path = self.path(Self.manifest(name))
-        let bytes = try self.read(Self.manifest(name))
+        let bytes = try contents(of: Self.manifest(name))
         var manifest = try SnapshotManifest(decoding: bytes, of: path, uri: self.uri(name))
         if files[Self.owner(name)] != nil {
-            manifest.labels.uid = String(decoding: try self.read(Self.owner(name)), as: UTF8.self)
+            manifest.labels.uid = String(decoding: try contents(of: Self.owner(name)), as: UTF8.self)
         }
         guard manifest.name == name else {
             throw BackupError(.damaged, "\(path): describes \(manifest.name), which does not match its name")

@@ -46,8 +46,11 @@ import WriteAheadLog
         var controllers = spools.map { world.controller($0, faults: faults, ignoresConditions: ignoresConditions) }
         var (told, machines) = (UInt64(0), count)
         var problems: [String] = []
+        let allowsHandover = faults > 0 || count > 1
         for step in 0..<120 {
-            try world.log.write(Int.random(in: 0...3, using: &world.random), using: &world.random)
+            // A burst closes a segment of which little has been uploaded.
+            let burst = world.random.chance(0.1) ? 15 : 0
+            try world.log.write(burst + Int.random(in: 0...3, using: &world.random), using: &world.random)
             world.wait(.milliseconds(Int.random(in: 300...4000, using: &world.random)))
             if world.random.chance(0.02) {
                 // No request is so late.
@@ -63,7 +66,10 @@ import WriteAheadLog
             controller.turn(following: log, now)
             controller.line.interruption = nil
             told = max(told, controllers.map(\.told).max() ?? 0)
-            if step % 4 == 0, let problem = try SeenBucket.problem(world.bucket, world.log.entries, told: told) {
+            if step % 4 == 0,
+                let problem = try SeenBucket.problem(
+                    world.bucket, world.log.entries, told: told, allowsHandover: allowsHandover)
+            {
                 return problems + ["seed \(seed), step \(step): \(problem)"]
             }
             for (index, controller) in controllers.enumerated() {
@@ -83,13 +89,15 @@ import WriteAheadLog
             if !problems.isEmpty { return problems }
         }
         for controller in controllers { controller.archiver.close() }
-        return try Self.end(&world, seed: seed)
+        return try Self.end(&world, seed: seed, allowsHandover: allowsHandover)
     }
 
     /// Whoever goes on alone gets everything into the bucket, and clears up.
-    private static func end(_ world: inout World, seed: UInt64) throws -> [String] {
+    private static func end(_ world: inout World, seed: UInt64, allowsHandover: Bool) throws -> [String] {
         world.late.deliver()
         let last = world.controller("/last")
+        // Pieces are cleared up once the archive that is written has a closed segment.
+        try world.log.write(40, using: &world.random)
         for _ in 0..<4 {
             last.turn(following: world.log.path, world.now)
             world.wait(.seconds(4))
@@ -100,7 +108,7 @@ import WriteAheadLog
             world.wait(.seconds(4000))
             last.turn(following: world.log.path, world.now)
         }
-        if let problem = try SeenBucket.problem(world.bucket, world.log.entries, told: count) {
+        if let problem = try SeenBucket.problem(world.bucket, world.log.entries, told: count, allowsHandover: allowsHandover) {
             return ["seed \(seed), at the end: \(problem)"]
         }
         let names = try world.bucket.list("").map(\.name)

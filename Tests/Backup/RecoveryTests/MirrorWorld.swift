@@ -195,24 +195,33 @@ enum SeenBucket {
         return disk
     }
 
-    /// What is wrong with a cluster's archive there: it must be one, and the beginning of what was committed.
-    static func problem(_ bucket: MemoryFiles, _ entries: [RaftEntry], told: UInt64) throws -> String? {
+    /// What is wrong with a cluster's archives there: together they must be the beginning of what was committed.
+    /// - Parameter allowsHandover: Whether there may be several, because a writer may have stopped while it closed a segment.
+    static func problem(
+        _ bucket: MemoryFiles, _ entries: [RaftEntry], told: UInt64, allowsHandover: Bool = false
+    ) throws -> String? {
         let disk = try self.copy(bucket)
         let root = ArchiveRoot("/archive", disk: disk)
         let locations = try root.locations()
-        guard let location = locations.first else { return told == 0 ? nil : "there is no archive" }
-        guard locations.count == 1 else { return "there are \(locations.count) archives" }
-        let directory = root.directory(location)
-        let catalog = try directory.catalog()
-        guard catalog.damaged.isEmpty else { return "damaged: \(catalog.damaged)" }
-        for segment in catalog.closed { try directory.verify(segment) }
-        let archived = try LogReader.read(directory.path, after: WALSnapshot(), disk: disk).entries
-        guard entries.starts(with: archived) else { return "the archive is not what was committed" }
-        guard archived.count >= told else { return "\(told) entries were said to be there, \(archived.count) are" }
-        for name in catalog.closed.map(\.name) + catalog.open {
-            let last = try directory.times(of: name).last?.index ?? 0
-            if last > UInt64(archived.count) { return "entry \(last) has a time, and is not there" }
+        guard locations.count <= 1 || allowsHandover else { return "there are \(locations.count) archives" }
+        var end: UInt64 = 0
+        for location in locations {
+            guard location.base <= end else { return "\(location.name) begins after entry \(end)" }
+            let directory = root.directory(location)
+            let catalog = try directory.catalog()
+            guard catalog.damaged.isEmpty else { return "damaged: \(catalog.damaged)" }
+            for segment in catalog.closed { try directory.verify(segment) }
+            let base = WALSnapshot(index: location.base, term: min(location.base, 1))
+            let archived = try LogReader.read(directory.path, after: base, disk: disk).entries
+            guard entries.dropFirst(Int(base.index)).starts(with: archived) else {
+                return "the archive is not what was committed"
+            }
+            for name in catalog.closed.map(\.name) + catalog.open {
+                let last = try directory.times(of: name).last?.index ?? 0
+                if last > base.index + UInt64(archived.count) { return "entry \(last) has a time, and is not there" }
+            }
+            end = max(end, base.index + UInt64(archived.count))
         }
-        return nil
+        return end >= told ? nil : "\(told) entries were said to be there, \(end) are"
     }
 }

@@ -20,6 +20,23 @@ extension SnapshotManifest {
         }
     }
 
+    /// The same for many snapshot files of one store, in their order. In a bucket, most come from its ``SnapshotIndex``.
+    /// - Parameter names: Of the files, without the store's path.
+    package static func beside(_ names: [String], in store: String, disk: any Disk) throws(BackupError) -> [SnapshotManifest?] {
+        var indexed: [String: [UInt8]] = [:]
+        if names.count >= SnapshotIndex.updateThreshold, let (files, entries) = (disk.stored as? BackupDisk)?.files(in: store) {
+            let index = SnapshotIndex(among: entries, of: files)
+            for file in entries { indexed[FileName(file.name).leaf] = index[file] }
+        }
+        return try ConcurrentReads.map(names, in: store) { [indexed] name throws(BackupError) in
+            let (path, manifest) = (
+                "\(store)/\(name)", SnapshotDirectory.manifest(String(name.dropLast(SnapshotDirectory.snapshotSuffix.count)))
+            )
+            guard let bytes = indexed[manifest] else { return try Self.beside(path, disk: disk) }
+            return try? SnapshotManifest(decoding: bytes, of: manifest, uri: SnapshotLocation(path: path).uri)
+        }
+    }
+
     /// The snapshot files that the names in a store's directory stand for, also those of which only the manifest is left.
     public static func files(among names: [String]) -> [String] {
         let files =

@@ -145,13 +145,16 @@ public struct Timeline: Sendable, Hashable {
     private func makeRanges() -> [WALRange] {
         var ranges: [WALRange] = []
         for segment in self.segments {
-            guard let range = ranges.last, segment.after <= range.last else {
+            guard let end = ranges.last?.last, segment.after <= end else {
                 ranges.append(WALRange(after: segment.after, last: segment.last, segments: [segment]))
                 continue
             }
             // An empty segment has the time marks of an idle cluster, and may have entries that are not marked yet.
-            guard segment.last > range.last || segment.after == range.last else { continue }
-            ranges[ranges.count - 1].last = max(range.last, segment.last)
+            // Entries that were archived again after a handover may have their only marks in the new archive.
+            let isArchivedAgain =
+                segment.last == end && segment.damage == nil && segment.archiveName != ranges.last?.segments.last?.archiveName
+            guard segment.last > end || segment.after == end || isArchivedAgain else { continue }
+            ranges[ranges.count - 1].last = max(end, segment.last)
             ranges[ranges.count - 1].segments.append(segment)
         }
         let copies = Dictionary(grouping: self.segments, by: \.after)
@@ -205,6 +208,9 @@ public struct Timeline: Sendable, Hashable {
 }
 
 extension SegmentSummary {
+    /// The same for all copies of an archive.
+    fileprivate var archiveName: Substring? { self.directory.split(separator: "/").last }
+
     /// Lower for the copy that is better to read.
     fileprivate var rank: Int {
         (self.damage == nil ? 0 : 4) + (self.lacksTimes ? 2 : 0) + (SnapshotLocation.isInBucket(self.directory) ? 1 : 0)

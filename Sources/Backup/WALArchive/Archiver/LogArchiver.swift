@@ -15,6 +15,9 @@ public final class LogArchiver {
         public var segmentBytes: Int64 = 16_000_000
         /// A segment with entries is closed at this age.
         public var segmentAge: Duration = .seconds(600)
+        /// For a spool: how long entries wait to be uploaded. A segment that fills by half within that time is closed after
+        /// it, so that it is uploaded once, whole, and not in pieces first.
+        package var uploadDelay: Duration?
         /// How often the last entry is marked with the time while no other follows.
         public var heartbeat: Duration = .seconds(5)
 

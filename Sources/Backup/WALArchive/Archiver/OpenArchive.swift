@@ -144,8 +144,9 @@ final class OpenArchive {
     /// Closes the open segment when it is large or old enough, and begins the next.
     func closeIfDue(_ now: Timestamp) throws {
         let hasEntries = self.position.index > self.segmentBase.index
-        let isDue = self.log.segmentSize >= self.settings.segmentBytes || now - self.openedAt >= self.settings.segmentAge
-        guard hasEntries, isDue else { return }
+        let (age, fill) = (now - self.openedAt, Double(self.log.segmentSize) / Double(self.settings.segmentBytes))
+        let isFillingFast = self.settings.uploadDelay.map { age >= $0 && fill >= age / $0 / 2 } ?? false
+        guard hasEntries, fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return }
         let name = "\(self.log.segment)"
         try self.log.append(WALSnapshot(index: self.position.index, term: self.position.term))
         try self.log.cut()

@@ -28,7 +28,8 @@ struct Retirement {
             let directory = self.root.directory(location)
             if let index = kept.oldest[location.clusterID] {
                 let next = archives.filter { $0.clusterID == location.clusterID && $0.base > location.base }.map(\.base).min()
-                if location != live, let next, next <= index {
+                // Archives can overlap: one may have gone on after the next had begun.
+                if location != live, let next, next <= index, try directory.lastEntry(in: directory.endsCatalog()) <= index {
                     if mayRemove() { try self.root.retire(location) }
                 } else {
                     try directory.prune(through: index, mayRemove: mayRemove)

@@ -40,7 +40,9 @@ actor LogArchiveFollower {
         self.thread = thread
         self.source = source
         self.disk = disk
-        self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk)
+        var settings = LogArchiver.Settings()
+        settings.uploadDelay = source.route.timeout
+        self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk, settings: settings)
         self.awaitsBucket = source.bucket != nil
         self.remote = source.bucket.map { SentArchiveState(bucket: $0.path, spool: source.root) }
     }

@@ -3,8 +3,9 @@ internal import Platform
 
 /// The end of an archive that its next writer cannot append to, where that writer begins a new one.
 ///
-/// Appending needs the archive's last records, which a controller with only public keys cannot read. Time marks are never
-/// encrypted, so it can still learn the last entry. The new archive begins after that entry, and restores read both as one.
+/// Appending needs the archive's last records. A controller with only public keys cannot read them, and they may not have
+/// arrived. Time marks are never encrypted, so it can still learn the last entry. The new archive begins after that entry, and
+/// restores read both as one.
 struct ArchiveHandover: Equatable {
     var location: ArchiveLocation
     /// The last entry that has a time mark. Entries after it are archived again.
@@ -16,13 +17,7 @@ extension ArchiveRoot {
     func handOver(_ location: ArchiveLocation) throws(BackupError) -> ArchiveHandover {
         let directory = self.readingPieces.directory(location)
         let catalog = try directory.endsCatalog()
-        var end = max(location.base, catalog.closed.last?.last.index ?? 0)
-        for segment in catalog.open {
-            do { end = max(end, try directory.times(of: segment).last?.index ?? 0) } catch {
-                // Damaged marks only make the new archive begin earlier.
-                guard error.code == .damaged else { throw error }
-            }
-        }
+        let end = max(location.base, try directory.lastEntry(in: catalog))
         if end == location.base {
             guard catalog.damaged.isEmpty, catalog.open.count <= 1 else {
                 throw BackupError(.damaged, "\(directory.path): is damaged and cannot be continued; move it out of the store")
@@ -34,7 +29,32 @@ extension ArchiveRoot {
     }
 }
 
+extension SentArchive {
+    /// Where the archive ends, without listing it; nil unless its last closed segment is whole, and only pieces follow that.
+    func handover(_ found: Found) throws(BackupError) -> ArchiveHandover? {
+        guard let closed, found.wholeOpen == nil, !found.hasGap else { return nil }
+        var size: Int64? = closed.sizeBytes
+        if let record = try self.readIfThere(closed.name + ArchiveDirectory.storedSuffix) {
+            size = try? StoredForm(SealedText.read(record, of: closed.name), of: closed.name).sizeBytes
+        }
+        guard let size, try self.files.stat(self.folder + closed.name)?.size == size else { return nil }
+        let marked = found.open.flatMap { TimeMarkText.lastIndex(in: $0.times) } ?? 0
+        return ArchiveHandover(location: self.location, end: max(closed.last.index, marked))
+    }
+}
+
 extension ArchiveDirectory {
+    /// The last entry that an intact manifest or time mark names; 0 if none does.
+    func lastEntry(in catalog: Catalog) throws(BackupError) -> UInt64 {
+        var last = catalog.closed.last?.last.index ?? 0
+        for segment in catalog.open {
+            do { last = max(last, try self.times(of: segment).last?.index ?? 0) } catch {
+                guard error.code == .damaged else { throw error }
+            }
+        }
+        return last
+    }
+
     /// Whether it has pieces or encoded segments, which only an ``ArchiveMirror`` writes.
     func isMirrored() throws(DiskError) -> Bool {
         try self.disk.list(self.path).contains { $0.hasSuffix(Self.piecesSuffix) || $0.hasSuffix(Self.storedSuffix) }

@@ -29,6 +29,8 @@ public struct ArchivePiece: Sendable, Hashable {
     public var times: [UInt8]
     /// Empty, or the segment's manifest: this piece closes it.
     public var manifest: [UInt8]
+    /// Whether it closes the segment without having the rest of it. The rest arrives only with the segment's whole file.
+    package var omitsRest = false
 
     public init(
         segment: String, number: UInt64, writer: String, previous: String, logStart: Int64, log: [UInt8], timesStart: Int64,
@@ -63,6 +65,8 @@ extension ArchivePiece {
     private static let kind = "ArchivePiece"
     /// Another kind, so that versions which cannot decode the log do not take it for a plain one.
     private static let encodedKind = "EncodedArchivePiece"
+    /// The kind of a piece that ``omitsRest``. Earlier versions would make a truncated segment of it.
+    private static let closingKind = "ClosingArchivePiece"
     /// The longest head that is read, in bytes.
     private static let maximumHead = 1 << 16
 
@@ -72,7 +76,7 @@ extension ArchivePiece {
         let body = self.log + self.times + self.manifest
         var head: Mapping = [
             "apiVersion": .string(Self.apiVersion),
-            "kind": .string(self.decodedLogSize == nil ? Self.kind : Self.encodedKind),
+            "kind": .string(self.omitsRest ? Self.closingKind : self.decodedLogSize == nil ? Self.kind : Self.encodedKind),
             "segment": .string(self.segment),
             "number": .int(self.number),
             "writer": .string(self.writer),
@@ -95,7 +99,7 @@ extension ArchivePiece {
         }
         let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
         let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, kind == Self.kind || kind == Self.encodedKind else {
+        guard version == Self.apiVersion, [Self.kind, Self.encodedKind, Self.closingKind].contains(kind) else {
             throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
         }
         let body = bytes[(end + 1)...]
@@ -117,6 +121,7 @@ extension ArchivePiece {
             previous: try reader.text("previous"), logStart: try start("logStart"), log: try part("logBytes"),
             timesStart: try start("timesStart"), times: try part("timesBytes"), manifest: try part("manifestBytes"))
         if kind == Self.encodedKind { self.decodedLogSize = Int(try reader.integer("decodedLogBytes") as UInt32) }
+        self.omitsRest = kind == Self.closingKind
         guard rest.isEmpty, try reader.text("sha256") == sha256(body) else {
             throw BackupError(
                 .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")

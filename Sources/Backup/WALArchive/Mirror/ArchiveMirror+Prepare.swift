@@ -38,7 +38,7 @@ extension ArchiveMirror {
                 let archive = self.unseen(newest, now)
                 let found = try archive.look(now)
                 if !found.canBeRebuilt {
-                    let handover = try self.bucket.handOver(newest)
+                    let handover = try archive.handover(found) ?? self.bucket.handOver(newest)
                     try ArchivesElsewhere(root: self.spool.path, disk: self.disk).add(handover)
                     said.append("the WAL archive in \(self.files.uri) continues in a new directory after entry \(handover.end)")
                 } else if try self.make(archive, found) {

@@ -14,7 +14,7 @@ public final class ArchiveMirror {
     public struct Settings: Sendable, Hashable {
         /// How old an entry may be before it is sent.
         public var lag: Duration = .seconds(3)
-        /// So many bytes are sent at once, however new they are.
+        /// How many bytes of a segment one piece has at most, unless a single record is larger.
         public var pieceBytes = 4 << 20
         /// How often the time is sent while no entry follows.
         public var quiet: Duration = .seconds(60)
@@ -183,9 +183,8 @@ public final class ArchiveMirror {
             self.waitsSince = since
             if isOver(self.settings.lag, since: since, now) { return true }
         }
-        let bytes = spooled.logBytes - archive.log
-        if bytes >= self.settings.pieceBytes { return true }
-        return (bytes > 0 || spooled.timesBytes > archive.times) && isOver(self.settings.quiet, since: archive.usedAt, now)
+        let hasMore = spooled.logBytes > archive.log || spooled.timesBytes > archive.times
+        return hasMore && isOver(self.settings.quiet, since: archive.usedAt, now)
     }
 
     private func send(_ spooled: Spooled, to archive: SentArchive, _ budget: inout Int64, _ now: Timestamp) throws {

@@ -26,10 +26,12 @@ extension SentArchive {
             guard next == nil || next == self.segment else { return false }
         }
         guard let open = found.open else { return true }
+        // Another writer has closed the segment, and only that one can finish it.
+        guard open.manifest.isEmpty else { return false }
         let log = try self.spool.read(self.segment) ?? []
         let times = try self.spool.read(ArchivedSegment.timesName(of: self.segment)) ?? []
         // Time marks are exact to the nanosecond, so they identify the spool that encoded pieces were made of.
-        let hasRecords = open.isEncoded ? log.count >= open.logSize && open.manifest.isEmpty : log.starts(with: open.log)
+        let hasRecords = open.isEncoded ? log.count >= open.logSize : log.starts(with: open.log)
         return hasRecords && times.starts(with: open.times)
     }
 

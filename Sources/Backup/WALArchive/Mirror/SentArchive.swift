@@ -7,9 +7,16 @@ internal import YAML
 /// One archive as a bucket has it, and the place where the next piece goes.
 ///
 /// The pieces of a segment are the only thing that two writers can dispute: each number is given once. Whoever got it has to
-/// follow the piece before, so what the bucket has is always the beginning of what its last writer's spool has. All other
-/// files are made of the pieces: whoever makes them makes the same.
+/// follow the piece before, so what the bucket has is always the beginning of what its last writer's spool has. The last piece
+/// has the segment's manifest, which determines all other files: whoever makes them makes the same.
+///
+/// If more of a closed segment is left than fits into one piece, the last piece has only the manifest, and the rest is uploaded
+/// once, in the whole file. Until that has arrived, only a spool with that segment can continue the archive. Any other writer
+/// begins a new one; see ``ArchiveHandover``.
 final class SentArchive {
+    /// Enough bytes for the records that every segment begins with.
+    private static let headerBytes = 128
+
     let location: ArchiveLocation
     let spool: SpooledArchive
     let files: PiecedFiles
@@ -69,7 +76,9 @@ final class SentArchive {
         var wholeOpen: String?
 
         /// Whether a spool can be made of it without decoding anything, and continued in pieces.
-        var canBeRebuilt: Bool { !self.isClosedEncoded && self.open?.isEncoded != true && self.wholeOpen == nil }
+        var canBeRebuilt: Bool {
+            !self.isClosedEncoded && self.wholeOpen == nil && self.open.map { !$0.isEncoded && $0.manifest.isEmpty } ?? true
+        }
     }
 
     /// Learns what the bucket has, and finishes the closing of a segment that another writer began.
@@ -105,11 +114,11 @@ final class SentArchive {
             self.previous = open.head
             self.log = Int64(open.logSize)
             self.times = Int64(open.times.count)
-            guard !open.manifest.isEmpty, let log = try self.records(ofClosed: open) else {
+            guard !open.manifest.isEmpty, let (log, times) = try self.contents(ofClosed: open) else {
                 found.open = open
                 break
             }
-            try self.finish(log, open.times, open.manifest, now)
+            try self.finish(log, times, open.manifest, now)
             found.manifest = open.manifest
             found.isClosedEncoded = !self.settings.encoding.isPlain
         }
@@ -118,11 +127,21 @@ final class SentArchive {
         return found
     }
 
-    /// The bytes of the segment whose last piece has arrived; nil if its pieces are encoded, and the spool has another one.
-    private func records(ofClosed open: PiecedSegment) throws -> [UInt8]? {
-        guard open.isEncoded else { return open.log }
-        guard try self.spool.read(ArchivedSegment.manifestName(of: self.segment)) == open.manifest else { return nil }
-        return try self.spool.read(self.segment, 0..<Int64(open.logSize))
+    /// The segment whose last piece has arrived, and its time marks. Nil if neither the spool nor plain pieces have all of it.
+    private func contents(ofClosed open: PiecedSegment) throws -> (log: [UInt8], times: [UInt8])? {
+        let name = ArchivedSegment.manifestName(of: self.segment)
+        let size = try ArchivedSegment(manifest: open.manifest, of: self.uri(name)).sizeBytes
+        if !open.isEncoded, Int64(open.logSize) == size { return (open.log, open.times) }
+        return try self.spool.read(name) == open.manifest ? self.spooledContents(open.manifest) : nil
+    }
+
+    /// The closed segment that the next piece is of, and its time marks, from the spool.
+    private func spooledContents(_ manifest: [UInt8]) throws -> (log: [UInt8], times: [UInt8]) {
+        let path = "\(self.spool.path)/\(self.segment)"
+        let size = try ArchivedSegment(manifest: manifest, of: path).sizeBytes
+        let log = try self.spool.read(self.segment, 0..<max(0, size))
+        guard Int64(log.count) == size else { throw ArchiveError("\(path): ends before byte \(size), to which it was written") }
+        return (log, try self.spool.read(ArchivedSegment.timesName(of: self.segment)) ?? [])
     }
 
     func firstName() throws -> String {
@@ -158,14 +177,35 @@ final class SentArchive {
             guard self.segment.isEmpty else { throw self.conflict("\(self.spool.path): has no \(self.segment), which is next") }
             self.begin(name)
         }
+        // The first segment is always sent in pieces. Without them, a successor would find the archive empty and take its name.
+        while self.closed != nil, !manifest.isEmpty, !self.isClosing, log - self.log > self.settings.pieceBytes {
+            try self.put(try self.headerPiece(before: log) ?? self.closingPiece(manifest))
+            self.usedAt = now
+        }
         while let piece = try self.piece(upTo: log, times, manifest) {
             try self.put(piece)
             self.usedAt = now
         }
-        guard !manifest.isEmpty else { return }
-        let log = try self.spool.read(name, 0..<self.log)
-        let times = try self.spool.read(ArchivedSegment.timesName(of: name), 0..<self.times)
-        try self.finish(log, times, manifest, now)
+        guard self.isClosing else { return }
+        guard let manifest = try self.spool.read(ArchivedSegment.manifestName(of: name)) else {
+            throw ArchiveError("\(self.spool.path)/\(name): has lost its manifest")
+        }
+        let whole = try self.spooledContents(manifest)
+        try self.finish(whole.log, whole.times, manifest, now)
+    }
+
+    /// The first piece of a segment that has none yet. Readers take a segment without its header for damaged.
+    private func headerPiece(before end: Int64) throws -> ArchivePiece? {
+        guard self.log == 0 else { return nil }
+        return try self.piece(upTo: try self.spool.cut(self.segment, from: 0, limit: Self.headerBytes, end: end), 0, [])
+    }
+
+    private func closingPiece(_ manifest: [UInt8]) -> ArchivePiece {
+        var piece = ArchivePiece(
+            segment: self.segment, number: self.next, writer: self.writer, previous: self.previous, logStart: self.log, log: [],
+            timesStart: self.times, times: [], manifest: manifest)
+        piece.omitsRest = true
+        return piece
     }
 
     private func begin(_ name: String) {
