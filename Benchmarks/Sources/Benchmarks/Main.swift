@@ -98,7 +98,7 @@ struct Failure: Error, CustomStringConvertible {
 
 /// Every benchmark, in the order in which they run.
 let all: [any Benchmark.Type] = [
-    PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, RecoveryBenchmark.self,
+    PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, SnapshotBenchmark.self,
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
     ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
     CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self, TxnRangesBenchmark.self,

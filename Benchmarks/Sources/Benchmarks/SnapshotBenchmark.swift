@@ -3,8 +3,8 @@ internal import EtcdWire
 internal import Foundation
 
 /// `verify` and `restore` of a large snapshot, against etcdutl's `snapshot status` and `snapshot restore`.
-enum RecoveryBenchmark: Benchmark {
-    static let name = "recovery"
+enum SnapshotBenchmark: Benchmark {
+    static let name = "snapshot"
 
     static func run(_ settings: Settings) async throws -> Table {
         let quorate = try settings.quorate()
@@ -18,7 +18,7 @@ enum RecoveryBenchmark: Benchmark {
             ("etcdutl snapshot status", etcdutl, ["snapshot", "status", file]),
             ("quorate verify", quorate, ["verify", file]),
             ("etcdutl snapshot restore", etcdutl, ["snapshot", "restore", file, "--data-dir", out]),
-            ("quorate restore", quorate, ["restore", "--from", file, "--data-dir", out]),
+            ("quorate restore-files", quorate, ["restore-files", "--from", file, "--data-dir", out]),
         ]
         var costs = [[Cost]](repeating: [], count: runs.count)
         for _ in 0..<settings.rounds {
