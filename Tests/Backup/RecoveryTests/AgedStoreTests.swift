@@ -1,4 +1,5 @@
 import Backups
+import Domain
 import EtcdWire
 import FakeBackupStore
 import Platform
@@ -173,25 +174,52 @@ struct AgedStoreTests {
             previous: "", number: Int64(index))
     }
 
-    @Test("Listing the backups takes two listings and a fixed number of reads, also with a gap", arguments: [false, true])
+    @Test("Listing the backups takes one listing and a fixed number of reads, also with a gap", arguments: [false, true])
     func listing(hasGap: Bool) throws {
         let store = try AgedStore(segments: Self.segments)
         if hasGap {
             let lost = AgedStore.folder + "\(SegmentName(sequence: 200, index: 201))"
             try store.bucket.memory.remove(try store.bucket.memory.list(lost).map(\.name))
         }
-        var source = BackupSource(snapshots: Self.snapshots, archiveRoots: ["s3://memory/archive"])
-        let exact = try #require(CatalogReader(source, disk: store.connect().disk).catalog.timelines.first)
-        #expect(exact.snapshots.allSatisfy { exact.time(of: $0) <= store.now }, "a restore dates every snapshot by the archive")
+        let source = BackupSource(snapshots: Self.snapshots, archiveRoots: ["s3://memory/archive"])
+        var verified = CatalogReader(source, disk: store.connect().disk)
+        try verified.verify(verified.contents.segments)
+        let exact = try #require(verified.catalog.timelines.first)
         #expect(exact.windows.count == (hasGap ? 2 : 1) && exact.windows.last?.upperBound == store.now)
 
-        source.datesEverySnapshot = false
-        var listed: Timeline?
+        var contents = StoreContents(snapshots: [])
         let requests = store.bucket.cost {
-            listed = CatalogReader(source, disk: store.connect().disk, comparesManifests: true).catalog.timelines.first
+            contents = CatalogReader(source, disk: store.connect().disk, comparesManifests: true).contents
         }
-        #expect(listed?.windows == exact.windows && listed?.gaps == exact.gaps)
-        #expect(requests <= 2 * 41 + 95)
+        let listed = BackupCatalog(contents)
+        #expect(
+            listed.timelines.first?.windows == exact.windows
+                && listed.timelines.first?.gaps.map(\.after) == exact.gaps.map(\.after))
+        #expect(requests <= 41 + 40)
+
+        // What the reconciler decides from.
+        let damaged = contents.segments[100].path
+        contents.segments = contents.segments.mergingRuns(except: [damaged])
+        let merged = BackupCatalog(contents)
+        #expect(contents.segments.count <= 32 && contents.segments.contains { $0.path == damaged })
+        #expect(
+            merged.timelines.first?.windows == exact.windows && merged.timelines.first?.gaps == listed.timelines.first?.gaps)
+        let retention = Retention(keepLast: 1, hourly: 0, daily: 0, weekly: 0)
+        #expect(merged.verdicts(of: retention) == listed.verdicts(of: retention))
+    }
+
+    @Test("A restore dates only its own snapshot and the next one by the archive")
+    func dating() throws {
+        let store = try AgedStore(segments: Self.segments)
+        var reader = CatalogReader(
+            BackupSource(snapshots: Self.snapshots, archiveRoots: ["s3://memory/archive"]), disk: store.connect().disk)
+        let path = try #require(reader.catalog.paths(to: .revision(201)).first)
+        let requests = try store.bucket.cost {
+            let changes = [try reader.dateSnapshots(of: path), try reader.dateSnapshots(of: path)]
+            #expect(changes == [true, false])
+        }
+        let dated = try #require(reader.catalog.paths(to: .revision(201)).first)
+        #expect(dated.snapshotTime == store.now - .seconds(600 * 200) && requests <= 6)
     }
 
     @Test("Closing a segment neither lists the archive nor reads a manifest")

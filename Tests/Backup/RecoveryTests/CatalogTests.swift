@@ -53,10 +53,14 @@ struct StoreCopy {
         request.allowsDamagedLog = allowsDamage
         let report: RestoreReport
         do throws(RecoveryError) { report = try Restore.run(request, disk: self.disk) } catch { return .failure(error) }
-        let backend = try BoltBackend(BoltDatabase.open("\(request.dataDirectory)/member/snap/db", disk: self.local))
+        return .success((report, try Self.keys(in: request.dataDirectory, self.local)))
+    }
+
+    static func keys(in dataDirectory: String, _ disk: any Disk) throws -> [[UInt8]: [UInt8]] {
+        let backend = try BoltBackend(BoltDatabase.open("\(dataDirectory)/member/snap/db", disk: disk))
         let found = try Store(backend: backend).range(RangeRequest(key: [0], rangeEnd: [0])).kvs
         try backend.close()
-        return .success((report, Dictionary(uniqueKeysWithValues: found.map { ($0.key, $0.value) })))
+        return Dictionary(uniqueKeysWithValues: found.map { ($0.key, $0.value) })
     }
 }
 
@@ -134,6 +138,38 @@ struct CatalogTests {
             let isLastPiece =
                 name.contains(".open/") && sound.keys.allSatisfy { !$0.hasPrefix(name.dropLast(16)) || $0 <= name }
             try self.checkLatest(copy, history, model, mayEndEarly: isLastPiece && damage == .deleted, context)
+        }
+        try self.checkInterleavings(history, seed: seed, &random)
+    }
+
+    /// Restores from the live store while the controller archives, prunes its spool and, in the last rounds, removes segments.
+    /// Only that removal may make a restore fail, and no restore may succeed with other data than its target's.
+    private func checkInterleavings(_ history: BackupHistory, seed: UInt64, _ random: inout SeededRandom) throws {
+        for round in 0..<6 {
+            let point = try #require(history.points.last)
+            let target: RestoreTarget = [.time(point.time), .revision(point.revision), .latest][round % 3]
+            var request = RestoreRequest(from: [], to: "/interleaved-\(round)", target: target)
+            request.backups = try history.liveSource()
+            let (removes, context) = (round >= 3, "seed \(seed), round \(round)")
+            var (reads, archivesAt) = (0, Int.random(in: 0..<16, using: &random))
+            let removesAt = removes ? Int.random(in: 0..<24, using: &random) : -1
+            let disk = history.liveDisk { _ in
+                defer { reads += 1 }
+                if reads == archivesAt {
+                    archivesAt = reads * 4 + 8
+                    #expect(throws: Never.self, "\(context)") { try history.writeAndPruneSpool() }
+                }
+                if reads == removesAt { #expect(throws: Never.self, "\(context)") { try history.removeOldSegments() } }
+            }
+            let report: RestoreReport
+            do throws(RecoveryError) { report = try Restore.run(request, disk: disk) } catch {
+                #expect(removes, "\(context): \(error)")
+                continue
+            }
+            let isReached = target == .latest ? report.revision >= point.revision : report.revision == point.revision
+            #expect(isReached && report.omitted == [], "\(context): \(report)")
+            let keys = try StoreCopy.keys(in: request.dataDirectory, history.liveDisk())
+            #expect(keys == history.points.first { $0.revision == report.revision }?.keys, "\(context)")
         }
     }
 

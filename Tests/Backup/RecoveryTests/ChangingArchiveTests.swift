@@ -103,6 +103,19 @@ struct ChangingArchiveTests {
         }
     }
 
+    @Test("A restore opens the segments between its first and its last one only once")
+    func singlePass() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: disk)
+        let opened = Mutex<[String]>([])
+        let observed = ObservedDisk(disk) { access in
+            if case .open(let path) = access { opened.withLock { $0.append(path) } }
+        }
+        #expect(try Self.read(.latest, backups, observed) == 12)
+        let counts = try backups.segments().map { segment in opened.withLock { $0.count { $0 == segment } } }
+        #expect(counts[1...3] == [1, 1, 1])
+    }
+
     @Test("Damage that may hide a later deletion refuses a restore to before the deletion, unless it is allowed")
     func deletionBeforeDamage() async throws {
         let disk = SimulatedDisk(seed: 1)

@@ -143,7 +143,7 @@ struct StreamingReplayTests {
         return bucket
     }
 
-    @Test("Downloads are discarded, and a restore downloads a long WAL twice", arguments: [false, true])
+    @Test("Downloads are discarded, and a restore downloads a long WAL once", arguments: [false, true])
     func longArchive(verifies: Bool) async throws {
         let (directory, memory) = (try TemporaryDirectory(), SimulatedDisk(seed: 1))
         let backups = try await ScriptedBackups(in: "/b", disk: memory, segmentBytes: 5000)
@@ -168,8 +168,8 @@ struct StreamingReplayTests {
         } else {
             let request = RestoreRequest(from: ["s3://bucket"], to: "\(directory.path)/out")
             #expect(try Restore.resolve(request, disk: disk).revision == 202)
-            // The last one is verified first.
-            #expect(downloads.withLock { $0.values.count { $0 > 2 } } <= 1)
+            // Only the first and the last one are read before the replay.
+            #expect(downloads.withLock { $0.values.count { $0 > 1 } } <= 2)
         }
         let usedMiB = extent.load(ordering: .relaxed) >> 20
         #expect(usedMiB > 100 && usedMiB < 150)
@@ -186,8 +186,9 @@ struct StreamingReplayTests {
         let overlaps = Atomic(0)
         bucket.fail { operation, name in
             guard operation == .read, let position = names.firstIndex(of: name) else { return nil }
-            if (1...SegmentPrefetcher.depth).contains(position) { started.signal() }
-            for _ in 0..<SegmentPrefetcher.depth where position == 0 && started.wait(timeout: .now() + 20) == .success {
+            // The first segment is read before the replay begins.
+            if (2...SegmentPrefetcher.depth).contains(position) { started.signal() }
+            for _ in 1..<SegmentPrefetcher.depth where position == 1 && started.wait(timeout: .now() + 20) == .success {
                 overlaps.add(1, ordering: .relaxed)
             }
             return nil
@@ -196,7 +197,7 @@ struct StreamingReplayTests {
         let report = try await onOwnThread {
             try Restore.resolve(RestoreRequest(from: ["s3://bucket"], to: "/out"), disk: disk)
         }
-        #expect(report.revision == 10 && overlaps.load(ordering: .relaxed) == SegmentPrefetcher.depth)
+        #expect(report.revision == 10 && overlaps.load(ordering: .relaxed) == SegmentPrefetcher.depth - 1)
     }
 
     @Test("A cancelled replay ends at the next entry, and leaves nothing")

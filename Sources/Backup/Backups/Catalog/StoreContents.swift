@@ -49,6 +49,28 @@ public struct SegmentSummary: Sendable, Hashable {
     public var path: String { "\(self.directory)/\(self.name)" }
 }
 
+extension [SegmentSummary] {
+    /// The same archives with each run of ordinary segments as one summary, named after its first segment. A catalog of them
+    /// has the same recovery windows, gaps and verdicts, but its cost does not grow with the archive. It cannot be restored from.
+    /// - Parameter kept: The paths of segments that must keep a summary of their own.
+    package func mergingRuns(except kept: Set<String>) -> [SegmentSummary] {
+        var merged: [SegmentSummary] = []
+        var isInRun = false
+        for segment in self {
+            let isOrdinary =
+                segment.damage == nil && !segment.lacksTimes && segment.times == nil && segment.after < segment.last
+                && (kept.isEmpty || !kept.contains(segment.path))
+            if isOrdinary, isInRun, let run = merged.last, run.last == segment.after, run.directory == segment.directory {
+                merged[merged.count - 1].last = segment.last
+            } else {
+                merged.append(segment)
+            }
+            isInRun = isOrdinary
+        }
+        return merged
+    }
+}
+
 /// The files of a backup store that restores use.
 public struct StoreContents: Sendable, Hashable {
     /// Oldest first, as ``SnapshotListing`` orders them.

@@ -20,8 +20,6 @@ public struct BackupSource: Sendable, Hashable {
     public var replaysArchive = true
     /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
     public var skipsDamagedSnapshots = false
-    /// See ``ArchiveInventory/datesEverySnapshot``.
-    package var datesEverySnapshot = true
     /// What a reader of the report must know about the store: a sentence each.
     var notes: [String] = []
     /// The first error that made a file unusable, which says more than "nothing to restore from".
@@ -38,18 +36,17 @@ public struct BackupSource: Sendable, Hashable {
         guard let names = try Self.names(inStore: path, disk) else { return nil }
         self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
         var unlabelled: [String] = []
-        let files = SnapshotManifest.files(among: names).map { "\(path)/\($0)" }
+        let (files, present) = (SnapshotManifest.files(among: names), Set(names))
         let manifests = try RecoveryError.inStore { () throws(BackupError) in
-            try ConcurrentReads.map(files, in: path) { file throws(BackupError) in try SnapshotManifest.beside(file, disk: disk)
-            }
+            try SnapshotManifest.beside(files, in: path, disk: disk)
         }
         for (file, manifest) in zip(files, manifests) {
             guard let manifest else {
-                unlabelled.append(file)
+                unlabelled.append("\(path)/\(file)")
                 continue
             }
             self.snapshots.append(manifest)
-            if !names.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
+            if !present.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
         }
         self.snapshots = self.snapshots.oldestFirst
         if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
@@ -91,7 +88,7 @@ public struct BackupSource: Sendable, Hashable {
 
     /// The inventory that reads this source's archives.
     public func inventory(on disk: any Disk) -> ArchiveInventory {
-        var inventory = ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
+        ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
             segment, disk throws(BackupError) in
             do throws(RecoveryError) {
                 let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
@@ -104,8 +101,6 @@ public struct BackupSource: Sendable, Hashable {
                 throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
             }
         }
-        inventory.datesEverySnapshot = self.datesEverySnapshot
-        return inventory
     }
 
     // MARK: Snapshots without a manifest

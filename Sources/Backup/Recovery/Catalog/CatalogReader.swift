@@ -18,6 +18,8 @@ public struct CatalogReader {
     private let progress: ProgressReport?
     /// URIs of the snapshots whose hash was found to be right.
     private var hashed: Set<String> = []
+    /// Paths of the segments whose time marks were read to date a snapshot.
+    private var dated: Set<String> = []
 
     /// - Parameter comparesManifests: See ``ArchiveInventory/compareWithManifests(_:)``.
     public init(_ source: BackupSource, disk: any Disk, comparesManifests: Bool = false, progress: ProgressReport? = nil) {
@@ -30,14 +32,35 @@ public struct CatalogReader {
         // neither listing.
         for root in source.archiveRoots.reversed() {
             do throws(BackupError) {
-                var segments = try self.inventory.list(root, of: source.clusterIDs)
-                if comparesManifests { segments = try self.inventory.compareWithManifests(segments) }
+                let segments = try self.inventory.list(root, of: source.clusterIDs, comparesManifests: comparesManifests)
                 self.contents.segments.insert(contentsOf: segments, at: 0)
             } catch {
                 self.unreadableRoots.insert(error, at: 0)
             }
         }
         self.catalog = BackupCatalog(self.contents, self.results)
+    }
+
+    /// Looks up when the archive saw the last entries of a path's snapshot and of the next one. A listing dates most snapshots
+    /// only by when they were begun.
+    /// - Returns: Whether anything was read. The catalog may then offer another path.
+    mutating func dateSnapshots(of path: RecoveryPath) throws(RecoveryError) -> Bool {
+        let first = path.snapshot?.contents.raftIndex ?? 0
+        let next = self.catalog[path.clusterID]?.snapshots.first { $0.contents.raftIndex > first }?.contents.raftIndex ?? first
+        let places = self.contents.segments.indices.filter { place in
+            let segment = self.contents.segments[place]
+            return [first, next].contains { segment.after < $0 && $0 <= segment.last } && segment.clusterID == path.clusterID
+                && segment.times == nil && !self.dated.contains(segment.path)
+        }
+        for place in places {
+            let (inventory, segment) = (self.inventory, self.contents.segments[place])
+            self.dated.insert(segment.path)
+            self.contents.segments[place] = try RecoveryError.inStore { () throws(BackupError) in
+                try inventory.addingTimes(to: segment)
+            }
+        }
+        if !places.isEmpty { self.catalog = BackupCatalog(self.contents, self.results) }
+        return !places.isEmpty
     }
 
     /// Reads the files of a path that were not verified yet.

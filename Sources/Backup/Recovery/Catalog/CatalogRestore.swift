@@ -5,7 +5,7 @@ internal import WALArchive
 
 /// Restores from backups along the path that the catalog offers.
 ///
-/// The files of a path are checked before they are replayed. Damage goes into the catalog, which then offers another path, such
+/// The files of a path are checked as they are read. Damage goes into the catalog, which then offers another path, such
 /// as an older snapshot and more of the archive. A path that ends short of its target is taken only if the request allows that.
 struct CatalogRestore {
     /// Runs a request whose files are chosen.
@@ -92,8 +92,9 @@ struct CatalogRestore {
                 failed.append((path, error))
                 continue
             }
-            // Only reading shows where the last segment ends. The restore checks the other segments when it reads them first,
-            // which saves a download of the whole WAL.
+            if try self.reader.dateSnapshots(of: path) { continue }
+            // Only reading shows where the last segment ends. The replay checks the other segments, so that the WAL is
+            // downloaded once.
             var ends = path
             ends.segments = Array(path.segments.suffix(1))
             if try self.reader.verify(ends, checksHash: !self.request.skipsHashCheck) { continue }

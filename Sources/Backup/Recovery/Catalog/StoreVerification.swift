@@ -38,7 +38,14 @@ public struct StoreVerification: Sendable {
         self.catalog = reader.catalog
         self.problems =
             source.notes + reader.results.damagedSnapshots.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
-        self.problems += source.snapshots.filter { !$0.hasManifest }.map { "\($0.name): its manifest is missing or damaged" }
+        for snapshot in source.snapshots {
+            // The source may have only a copy of the manifest, from the store's index.
+            let path = try snapshot.path
+            let stored = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(path, disk: disk) }
+            if stored == nil || !snapshot.hasManifest {
+                self.problems.append("\(snapshot.name): its manifest is missing or damaged")
+            }
+        }
         for segment in reader.contents.segments {
             if let damage = segment.damage {
                 self.problems.append("\(segment.path): \(damage.reason)")

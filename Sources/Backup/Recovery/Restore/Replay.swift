@@ -64,6 +64,7 @@ struct Replay {
             self.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.evidence, parts, after: store.appliedIndex, disk: self.disk)
+        stream.prefetches = true
         var outcome = Outcome(revision: store.revision)
         let start = (index: store.appliedIndex, revision: store.revision)
         var interval = ProgressInterval()

@@ -52,6 +52,9 @@ struct RestoreEvidence {
                 throw RecoveryError(.damaged, try snapshot.path, at: finding.offset, finding.what)
             }
         }
+        let others = try paths.map { path throws(RecoveryError) in try RecoverySource.open(path, disk: disk) }
+        // A database without a log is matched with the members that the archive's entries name, so all of those are needed.
+        let skipsSegments = others.allSatisfy { $0.log != nil }
         var segments = (backups?.segments ?? [])[...]
         while let directory = segments.first?.directory {
             let part = segments.prefix { $0.directory == directory }
@@ -59,14 +62,17 @@ struct RestoreEvidence {
             self.cataloged.insert(self.sources.count)
             let readable = part.filter { $0.last > $0.after || $0.damage == nil }
             do throws(RecoveryError) {
-                try self.add(RecoverySource(archive: directory), segments: readable, disk, progress)
+                let metadata = try SegmentMetadata.read(readable, needsManifests: skipsSegments, disk: disk, progress: progress)
+                let manifests = metadata.compactMap(\.manifest)
+                try self.add(RecoverySource(archive: directory), segments: readable, skipping: manifests, disk, progress)
+                for (segment, metadata) in zip(readable, metadata) { try self.add(metadata.marks, of: segment) }
             } catch {
                 var error = error
                 error.needsVerification = !error.isStoreAway && readable.contains { !$0.isVerified }
                 throw error
             }
         }
-        for path in paths { try self.add(try RecoverySource.open(path, disk: disk), disk, progress) }
+        for source in others { try self.add(source, disk, progress) }
     }
 
     /// Ids of members that logs, and databases beside logs, name.
@@ -90,9 +96,12 @@ struct RestoreEvidence {
         return known
     }
 
-    /// - Parameter segments: The segments of its log to read; nil for all.
+    /// - Parameters:
+    ///   - segments: The segments of its log to use; nil for all.
+    ///   - manifests: Of those that only the replay needs to read.
     private mutating func add(
-        _ source: RecoverySource, segments: [SegmentSummary]? = nil, _ disk: any Disk, _ progress: ProgressReport?
+        _ source: RecoverySource, segments: [SegmentSummary]? = nil, skipping manifests: [ArchivedSegment] = [],
+        _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) {
         let place = self.sources.count
         self.sources.append(source)
@@ -111,7 +120,8 @@ struct RestoreEvidence {
         guard let directory = source.log else { return }
         var members = LoggedMembers()
         let names = segments?.map(\.name)
-        var facts = try LogWalk.run(directory, segments: names, disk: disk, progress: progress) { entry, _, _ in
+        var facts = try LogWalk.run(directory, segments: names, skipping: manifests, disk: disk, progress: progress) {
+            entry, _, _ in
             members.add(entry, isAboutMembers: entry.kind == .confChange)
             guard entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) else { return }
             self.joined.insert(change.nodeID)
@@ -133,15 +143,7 @@ struct RestoreEvidence {
 
             self.logs.append(Log(source: place, facts: facts, stretch: stretch))
         }
-        if let segments {
-            for (done, segment) in segments.enumerated() {
-                progress?(
-                    RecoveryProgress(.reading, directory, done: Int64(done), total: Int64(segments.count), unit: .segments))
-                try self.addMarks(of: segment, disk)
-            }
-        } else if source.kind == .archive {
-            try self.addMarks(of: facts, disk)
-        }
+        if segments == nil, source.kind == .archive { try self.addMarks(of: facts, disk) }
     }
 
     /// Records the chosen segments of which fewer entries were read than the catalog had found.
@@ -165,17 +167,16 @@ struct RestoreEvidence {
         }
     }
 
-    /// Reads the time marks of a chosen segment, and records it if they end earlier than the catalog had found.
+    /// Adds the time marks of a chosen segment, and records it if they end earlier than the catalog had found.
     /// - Throws: Also if the segment was only listed, and its marks do not end with its last entry.
-    private mutating func addMarks(of segment: SegmentSummary, _ disk: any Disk) throws(RecoveryError) {
+    private mutating func add(_ read: Result<[TimeMark], BackupError>, of segment: SegmentSummary) throws(RecoveryError) {
         var cause = "were removed or changed while the WAL was read"
         do throws(BackupError) {
-            let marks = try ArchiveDirectory(segment.directory, disk: disk).times(of: segment.name)
+            let marks = try read.get()
             self.marks += marks
             if !segment.isVerified, marks.last?.index == segment.last { return }
             if segment.isVerified, let last = segment.times?.upperBound, marks.contains(where: { $0.time >= last }) { return }
         } catch {
-            guard error.code != .unavailable else { throw RecoveryError(error) }
             cause = "can no longer be read: \(error.message)"
         }
         let error = RecoveryError(.disk, segment.path, "the timestamps of this WAL segment \(cause); try again")
@@ -260,6 +261,8 @@ struct EntryStream {
     private let evidence: RestoreEvidence
     private let parts: [LogChoice.Part]
     private let disk: any Disk
+    /// Whether the reader will need more than a few entries, so that segments are downloaded ahead from the start.
+    var prefetches = false
     private var part = 0
     private var entries: StretchEntries?
     /// The index of the entry that comes next.
@@ -294,6 +297,7 @@ struct EntryStream {
             }
             let log = self.evidence.logs[part.log]
             var entries = self.entries ?? StretchEntries(log.facts, log.stretch, after: self.next - 1, disk: self.disk)
+            if self.prefetches, self.entries == nil { entries.prefetch() }
             let entry = try entries.nextEntry()
             self.entries = entries
             self.next += 1

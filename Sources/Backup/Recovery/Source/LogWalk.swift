@@ -2,12 +2,15 @@ internal import Backups
 internal import EtcdWire
 internal import Glibc
 internal import Platform
+internal import WALArchive
 internal import WriteAheadLog
 
 /// Reads all segments of a log, and reports their contents and every damage. After damage it continues with the next segment.
 struct LogWalk {
     private let disk: any Disk
     private let progress: ProgressReport?
+    /// The segments that are taken from their manifests and not read, by name.
+    private let skipped: [String: ArchivedSegment]
     private var facts: LogFacts
     private var findings = FindingLog()
     /// The position at which progress was last reported.
@@ -21,12 +24,14 @@ struct LogWalk {
 
     /// - Parameters:
     ///   - segments: The names of the segments to read; nil for all. It is an error if one of them is gone.
+    ///   - manifests: Of archived segments that need not be read. Those whose entries have one term are skipped: their
+    ///     manifests say all that the result has about entries. `visit` does not see them, and their damage is not found.
     ///   - visit: Called with every entry in the order they were written, those included that others replace.
     static func run(
-        _ directory: String, segments: [String]? = nil, disk: any Disk, progress: ProgressReport? = nil,
-        visit: SourceFacts.EntryVisitor = { _, _, _ in }
+        _ directory: String, segments: [String]? = nil, skipping manifests: [ArchivedSegment] = [], disk: any Disk,
+        progress: ProgressReport? = nil, visit: SourceFacts.EntryVisitor = { _, _, _ in }
     ) throws(RecoveryError) -> LogFacts {
-        var walk = LogWalk(directory, disk, progress)
+        var walk = LogWalk(directory, manifests, disk, progress)
         do throws(WALError) {
             try walk.listSegments(segments)
         } catch {
@@ -38,7 +43,9 @@ struct LogWalk {
         return walk.facts
     }
 
-    private init(_ directory: String, _ disk: any Disk, _ progress: ProgressReport?) {
+    private init(_ directory: String, _ manifests: [ArchivedSegment], _ disk: any Disk, _ progress: ProgressReport?) {
+        let uniform = manifests.filter { $0.after.term == $0.last.term && $0.after.index < $0.last.index }
+        self.skipped = Dictionary(uniform.map { ($0.name, $0) }) { $1 }
         self.disk = disk
         self.progress = progress
         self.facts = LogFacts(directory: directory)
@@ -51,9 +58,15 @@ struct LogWalk {
             }
         for name in names {
             let path = "\(self.facts.directory)/\(name)"
+            self.starts.append(self.total)
+            if let manifest = self.skipped["\(name)"] {
+                self.facts.segments.append(
+                    SegmentFacts(name: name, path: path, fileSize: manifest.sizeBytes, modified: manifest.closedAt))
+                self.total += manifest.sizeBytes
+                continue
+            }
             // The decoded size takes a download of its own. Chosen segments need their size only to report progress.
             let info = try Self.stat(path, self.disk, decodes: chosen == nil)
-            self.starts.append(self.total)
             self.facts.segments.append(
                 SegmentFacts(name: name, path: path, fileSize: info.size, modified: info.modified))
             self.total += info.size
@@ -73,6 +86,10 @@ struct LogWalk {
     private mutating func read(_ visit: SourceFacts.EntryVisitor) throws(RecoveryError) {
         var start = 0
         while start < self.facts.segments.count {
+            if self.skip(start) {
+                start += 1
+                continue
+            }
             do throws(WALError) {
                 start = try self.read(from: start, visit)
             } catch {
@@ -86,14 +103,35 @@ struct LogWalk {
         }
     }
 
-    /// Reads segments up to the end, or to a gap between them.
+    /// Adds the entries of a segment that is not read.
+    /// - Returns: False if it must be read: it has no such manifest, or does not continue the entries before it.
+    private mutating func skip(_ segment: Int) -> Bool {
+        guard let manifest = self.skipped["\(self.facts.segments[segment].name)"], !self.isBroken, self.isAdjacent(segment),
+            let last = self.facts.stretches.indices.last, self.facts.lastIndex == manifest.after.index,
+            self.facts.lastTerm == manifest.after.term
+        else { return false }
+        self.facts.segments[segment].usedBytes = manifest.sizeBytes
+        self.facts.segments[segment].entries = Int64(clamping: manifest.last.index - manifest.after.index)
+        self.facts.segments[segment].firstIndex = manifest.after.index + 1
+        self.facts.segments[segment].lastIndex = manifest.last.index
+        self.facts.stretches[last].runs[self.facts.stretches[last].runs.count - 1].last = manifest.last.index
+        self.facts.stretches[last].segments = self.facts.stretches[last].segments.lowerBound...segment
+        return true
+    }
+
+    /// Whether a segment has the sequence number after that of the one before it.
+    private func isAdjacent(_ segment: Int) -> Bool {
+        self.facts.segments[segment].name.sequence == self.facts.segments[segment - 1].name.sequence &+ 1
+    }
+
+    /// Reads segments up to the end, to a gap between them, or to one that may be skipped.
     /// - Returns: The segment to go on with.
     private mutating func read(
         from start: Int, _ visit: SourceFacts.EntryVisitor
     ) throws(WALError) -> Int {
         var stop = start + 1
-        while stop < self.facts.segments.count,
-            self.facts.segments[stop].name.sequence == self.facts.segments[stop - 1].name.sequence &+ 1
+        while stop < self.facts.segments.count, self.isAdjacent(stop),
+            self.skipped["\(self.facts.segments[stop].name)"] == nil
         {
             stop += 1
         }
@@ -112,6 +150,7 @@ struct LogWalk {
             try self.process(item, of: current, visit)
         }
         if stop < self.facts.segments.count {
+            if self.isAdjacent(stop) { return stop }
             let (last, next) = (self.facts.segments[stop - 1], self.facts.segments[stop])
             let finding = Finding(
                 last.path, at: last.usedBytes, "the WAL continues in \(next.name): the segments in between are missing")

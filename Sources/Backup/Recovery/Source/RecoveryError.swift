@@ -30,7 +30,7 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     public var what: String
     /// Whether it is because a backup store does not answer: it may soon do so again.
     public var isStoreAway = false
-    /// Whether a WAL segment differs from what the listing said of it. The catalog must verify it, and choose again.
+    /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
     var needsVerification = false
 
     public init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {

@@ -1,4 +1,5 @@
 internal import EtcdWire
+internal import Glibc
 internal import Platform
 internal import WriteAheadLog
 
@@ -29,7 +30,11 @@ struct StretchEntries {
     /// The file of the entry that was returned last.
     var file: String { "\(self.facts.directory)/\(self.segments[self.position])" }
 
-    /// - Throws: Also past the stretch's last entry.
+    /// Starts to download the next segments, for a reader that will need them.
+    func prefetch() { self.prefetcher.advance(to: self.position) }
+
+    /// - Throws: Also past the stretch's last entry. With ``RecoveryError/needsVerification``, because this may be the first
+    ///   time that a segment is read.
     mutating func nextEntry() throws(RecoveryError) -> RaftEntry {
         do throws(WALError) {
             while let item = try self.cursor.next() {
@@ -45,9 +50,13 @@ struct StretchEntries {
                 return entry
             }
         } catch {
-            throw RecoveryError(readingListed: error)
+            var failure = RecoveryError(readingListed: error)
+            failure.needsVerification = !failure.isStoreAway && error.cause?.code != ENOENT
+            throw failure
         }
-        throw RecoveryError(
+        var failure = RecoveryError(
             .damaged, self.facts.directory, "entry \(self.next) disappeared while the WAL was read: is a member running?")
+        failure.needsVerification = true
+        throw failure
     }
 }

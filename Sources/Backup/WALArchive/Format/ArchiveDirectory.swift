@@ -93,9 +93,11 @@ public struct ArchiveDirectory: Sendable {
 
     /// A catalog whose `closed` has only the segments of a scope.
     func catalog(_ scope: Scope) throws(BackupError) -> Catalog {
-        var catalog = try self.look(scope)
+        let bucket = self.disk.stored as? BackupDisk
+        var fresh: any Disk { bucket?.forOneLook() ?? self.disk.stored }
+        var catalog = try self.look(scope, bucket?.opensListed == true ? self.disk.stored : fresh)
         // What retention removes meanwhile looks like damage.
-        for _ in 0..<2 where catalog.isMoving { catalog = try self.look(scope) }
+        for _ in 0..<2 where catalog.isMoving { catalog = try self.look(scope, fresh) }
         return catalog
     }
 
@@ -106,8 +108,7 @@ public struct ArchiveDirectory: Sendable {
         return try catalog.closed.last?.name == catalog.closedNames.last ? catalog : self.catalog()
     }
 
-    private func look(_ scope: Scope) throws(BackupError) -> Catalog {
-        let disk = (self.disk.stored as? BackupDisk)?.forOneLook() ?? self.disk.stored
+    private func look(_ scope: Scope, _ disk: any Disk) throws(BackupError) -> Catalog {
         var catalog = Catalog()
         do throws(DiskError) { catalog.names = try disk.list(self.path) } catch {
             guard error.code == ENOENT else { throw BackupError(wrapping: error) }
@@ -183,6 +184,17 @@ public struct ArchiveDirectory: Sendable {
             }
             catalog.closed.append(segment)
             catalog.head = sha256(bytes)
+        }
+    }
+
+    /// The manifest of a segment; nil if it has none that can be read. Throws only if the store is unavailable.
+    package func manifest(of segment: String) throws(BackupError) -> ArchivedSegment? {
+        let path = "\(self.path)/\(segment)\(Self.manifestSuffix)"
+        do throws(BackupError) {
+            return try ArchivedSegment(decoding: try self.read(path, limit: 1 << 20, self.disk.stored), of: path)
+        } catch {
+            guard error.code != .unavailable else { throw error }
+            return nil
         }
     }
 

@@ -11,18 +11,18 @@ public struct ArchiveInventory {
     /// Reads the records of a segment. Returns its last readable entry, if it has one, and what stops the reading there.
     public typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
 
-    /// How many of the oldest and of the newest segments of an archive ``compareWithManifests(_:)`` examines.
-    private static let comparedCount = 16
-    /// How many of the oldest and of the newest snapshots in an archive are always dated.
-    private static let datedCount = 4
+    /// ``compareWithManifests(_:)`` examines all segments of an archive up to this size, and otherwise this many at each end.
+    private static let comparedCounts = (all: 32, ends: 4)
+    /// At each end of an archive, how many of the segments that a snapshot ends in have their time marks read. That dates the
+    /// snapshots that recovery windows begin with. Others are dated on demand; see ``addingTimes(to:)``.
+    private static let datedCount = 8
 
-    /// Whether a listing looks up when the archive saw the last entry of every snapshot, which takes a read for each. A restore
-    /// to a time needs that. Recovery windows need it only for the snapshots that they begin with.
-    package var datesEverySnapshot = true
     /// Reads segments that exist only in pieces too, and decodes them if the given disk does.
-    public let disk: any Disk
+    public private(set) var disk: any Disk
     /// Reads files as they are stored.
-    private let source: any Disk
+    private var source: any Disk
+    /// The same, but never from an earlier listing.
+    private let current: any Disk
     private let readSegment: SegmentReader
     /// The last entries of the snapshots, by cluster id.
     private let snapshotEntries: [String: [UInt64]]
@@ -36,6 +36,7 @@ public struct ArchiveInventory {
     ///   after it was listed is read from an earlier one.
     package init(disk: any Disk, snapshots: [SnapshotManifest], roots: [String], readSegment: @escaping SegmentReader) {
         self.source = disk.stored
+        self.current = disk.stored
         var archives: any Disk = PiecedDisk(disk.stored)
         if roots.count > 1 { archives = ArchiveFallbackDisk(archives, roots: roots) }
         self.disk = (disk as? DecodingDisk)?.over(archives) ?? archives
@@ -48,12 +49,39 @@ public struct ArchiveInventory {
     /// The segments of the archives below a root such as `/srv/backups/archive`.
     /// - Parameter clusterIDs: The clusters whose archives are read; nil for all.
     public func list(_ root: String, of clusterIDs: Set<String>?) throws(BackupError) -> [SegmentSummary] {
+        try self.list(root, of: clusterIDs, comparesManifests: false)
+    }
+
+    /// - Parameter comparesManifests: Whether to apply ``compareWithManifests(_:)``, which then needs no listing of its own.
+    package func list(
+        _ root: String, of clusterIDs: Set<String>?, comparesManifests: Bool
+    ) throws(BackupError)
+        -> [SegmentSummary]
+    {
         var segments: [SegmentSummary] = []
         for location in try ArchiveRoot(root, disk: self.source).locations() {
             guard clusterIDs?.contains(String(location.clusterID, radix: 16)) ?? true else { continue }
-            segments += try self.list("\(root)/\(location.name)", location)
+            let inventory = self.listingOnce(root)
+            let listed = try inventory.list("\(root)/\(location.name)", location)
+            segments += try comparesManifests ? self.compareWithManifests(listed, on: inventory.source) : listed
         }
         return segments
+    }
+
+    /// The same inventory, which lists a directory of a bucket once, and then reads each file with a single request.
+    private func listingOnce(_ root: String) -> ArchiveInventory {
+        guard SnapshotLocation.isInBucket(root), let listed = (self.source as? BackupDisk)?.asListed() else { return self }
+        var inventory = self
+        inventory.source = listed
+        inventory.disk = (self.disk as? DecodingDisk)?.over(listed) ?? listed
+        return inventory
+    }
+
+    /// Reads the time marks of a segment that was only listed, which dates the snapshots that end in it.
+    package func addingTimes(to segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
+        var segment = segment
+        self.add(try Self.marks(of: segment, isListed: false, self.disk).marks, to: &segment)
+        return segment
     }
 
     /// Reads every record of a segment, and compares where it ends with where it should.
@@ -116,10 +144,17 @@ public struct ArchiveInventory {
     /// Verifies the segments that do not match their manifests, and looks up their recipients. That takes a read of each
     /// manifest, so only the oldest and the newest segments of each archive are examined.
     public func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
+        try self.compareWithManifests(segments, on: self.source)
+    }
+
+    /// - Parameter listed: Reads the manifests. A segment that they cast doubt on is verified as it is now, not as it was listed.
+    private func compareWithManifests(_ segments: [SegmentSummary], on listed: any Disk) throws(BackupError) -> [SegmentSummary]
+    {
         var catalogs: [String: ArchiveDirectory.Catalog] = [:]
-        for directory in Set(segments.map(\.directory)) {
+        for (directory, count) in Dictionary(segments.map { ($0.directory, 1) }, uniquingKeysWith: +) {
+            let scope: ArchiveDirectory.Scope = count <= Self.comparedCounts.all ? .all : .ends(Self.comparedCounts.ends)
             do throws(BackupError) {
-                catalogs[directory] = try ArchiveDirectory(directory, disk: self.source).catalog(.ends(Self.comparedCount))
+                catalogs[directory] = try ArchiveDirectory(directory, disk: listed).catalog(scope)
             } catch {
                 if error.code == .unavailable { throw error }
             }
@@ -183,10 +218,10 @@ public struct ArchiveInventory {
         func hasSuccessor(_ place: Int) -> Bool {
             place + 1 < files.count && files[place + 1].sequence == files[place].sequence &+ 1
         }
-        let entries = self.snapshotEntries[clusterID] ?? []
+        var entries = (self.snapshotEntries[clusterID] ?? []).sorted()[...]
         let withSnapshot = segments.indices.filter { place in
-            let range = segments[place].after...segments[place].last
-            return entries.contains(where: range.contains)
+            entries = entries.drop { $0 < segments[place].after }
+            return entries.first.map { $0 <= segments[place].last } ?? false
         }
         // The last segment may have no marks yet, so those of the one before it are needed too.
         var wanted = Set(
@@ -195,8 +230,7 @@ public struct ArchiveInventory {
                     || !names.contains(files[place].name + ArchiveDirectory.timesSuffix)
             })
         // A snapshot at the end of one segment is also at the start of the next.
-        let count = self.datesEverySnapshot ? withSnapshot.count : 2 * Self.datedCount
-        wanted.formUnion(withSnapshot.prefix(count) + withSnapshot.suffix(count))
+        wanted.formUnion(withSnapshot.prefix(Self.datedCount) + withSnapshot.suffix(Self.datedCount))
         var described: Set<Int> = []
         while !wanted.isEmpty {
             let (places, disk) = (wanted.sorted(), self.disk)
@@ -267,21 +301,20 @@ public struct ArchiveInventory {
 
     /// Nil if there is none that can be read.
     private func manifest(of segment: SegmentSummary, _ names: Set<String>) throws(BackupError) -> ArchivedSegment? {
-        let name = ArchivedSegment.manifestName(of: segment.name)
-        guard names.contains(name), let bytes = try self.read("\(segment.directory)/\(name)") else { return nil }
-        return try? ArchivedSegment(decoding: bytes, of: name)
+        guard names.contains(ArchivedSegment.manifestName(of: segment.name)) else { return nil }
+        return try ArchiveDirectory(segment.directory, disk: self.source).manifest(of: segment.name)
     }
 
     /// The name of the first segment that retention keeps; empty if it has removed none.
     private func firstKept(in directory: String) throws(BackupError) -> String {
-        guard let bytes = try self.read("\(directory)/\(ArchiveDirectory.startName)") else { return "" }
+        guard let bytes = try self.read("\(directory)/\(ArchiveDirectory.startName)", on: self.current) else { return "" }
         return (try? ArchiveStart(decoding: bytes, of: directory))?.first ?? ""
     }
 
     /// Nil if the file cannot be read. Throws only if the store is unavailable.
-    private func read(_ path: String) throws(BackupError) -> [UInt8]? {
+    private func read(_ path: String, on disk: (any Disk)? = nil) throws(BackupError) -> [UInt8]? {
         do throws(DiskError) {
-            let file = try self.source.open(path, .read)
+            let file = try (disk ?? self.source).open(path, .read)
             defer { try? file.close() }
             return try file.read(at: 0, count: Int(min(try file.size(), PieceChain.maximumPiece)))
         } catch {
@@ -340,6 +373,9 @@ public struct ArchiveInventory {
 
 /// The name of a segment, found in the name of the segment itself or of a file that belongs to it.
 private struct SegmentFile: Hashable {
+    private static let suffixes = Set(
+        ["", ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix, ArchiveDirectory.piecesSuffix].map { ".wal\($0)" })
+
     let name: String
     let sequence: UInt64
     /// The entry before its first.
@@ -348,12 +384,13 @@ private struct SegmentFile: Hashable {
     /// Format: etcd, `wal`: `%016x-%016x.wal`, with the sequence number and the index of the first entry. The first segment of
     /// an archive is named after the entry before its first.
     init?(_ file: String) {
-        let suffixes = ["", ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix, ArchiveDirectory.piecesSuffix]
-        let parts = file.prefix(33).split(separator: "-")
-        guard suffixes.contains(where: { file.dropFirst(33) == ".wal\($0)" }), parts.count == 2,
-            let sequence = UInt64(parts[0], radix: 16), let index = UInt64(parts[1], radix: 16)
+        // An archive has up to 400,000 names, so they are not split into characters.
+        let bytes = Array(file.utf8)
+        func text(_ range: Range<Int>) -> String { String(decoding: bytes[range], as: UTF8.self) }
+        guard bytes.count >= 37, bytes[16] == UInt8(ascii: "-"), Self.suffixes.contains(text(33..<bytes.count)),
+            let sequence = UInt64(text(0..<16), radix: 16), let index = UInt64(text(17..<33), radix: 16)
         else { return nil }
-        self.name = String(file.prefix(37))
+        self.name = text(0..<37)
         self.sequence = sequence
         self.after = sequence == 0 || index == 0 ? index : index - 1
     }

@@ -94,9 +94,11 @@ extension LiveObserver {
         if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
             let listings = self.archiveListings
         {
+            let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
             observed.archives =
                 observed.storeTrouble == nil
-                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss) : listings.lastListing(of: places)
+                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss, damaged: damaged)
+                : listings.lastListing(of: places, damaged: damaged)
         }
         return observed
     }

@@ -8,7 +8,7 @@ internal import Synchronization
 /// The listings of clusters' WAL archives in their backup stores, for the catalog that `decide` uses.
 ///
 /// An archive is listed again when the cluster's snapshots change, and once an hour. An observation waits only briefly for
-/// that.
+/// that. Every decision builds a catalog, so it gets runs of ordinary segments as one.
 final class ArchiveListings: Sendable {
     private static let lifetime: Duration = .seconds(3600)
     private static let retryInterval: Duration = .seconds(60)
@@ -27,6 +27,9 @@ final class ArchiveListings: Sendable {
         var askedAt: Duration
         var isPending = true
         var listing = ArchiveListing()
+        /// Every segment of the last listing, and the paths of those that `listing` does not merge.
+        var segments: [SegmentSummary] = []
+        var unmerged: Set<String>?
     }
 
     private let disk: any Disk
@@ -39,7 +42,10 @@ final class ArchiveListings: Sendable {
         self.clock = clock
     }
 
-    func listing(of places: ClusterPaths, _ snapshots: [SnapshotManifest], loss: LostLog?) async -> ArchiveListing {
+    /// - Parameter damaged: The paths of the segments that verification found damaged.
+    func listing(
+        of places: ClusterPaths, _ snapshots: [SnapshotManifest], loss: LostLog?, damaged: Set<String>
+    ) async -> ArchiveListing {
         let key = Key(root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.cluster.clusterID, loss: loss)
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
         let isDue = self.entries.withLock { entries in
@@ -47,7 +53,9 @@ final class ArchiveListings: Sendable {
                 let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.retryInterval
                 if entry.isPending || entry.key == key && now - entry.askedAt < lifetime { return false }
             }
-            entries[uid] = Entry(key: key, askedAt: now, listing: entries[uid]?.listing ?? ArchiveListing())
+            let last = entries[uid]
+            entries[uid] = Entry(
+                key: key, askedAt: now, listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [])
             return true
         }
         if isDue {
@@ -56,29 +64,41 @@ final class ArchiveListings: Sendable {
                 let reader = try? await blocking {
                     var source = places.backupSource(snapshots, current: key.clusterID)
                     source.archiveRoots = [key.root]
-                    source.datesEverySnapshot = false
                     let reader = CatalogReader(source, disk: disk)
                     return (segments: reader.contents.segments, failure: reader.unreadableRoots.first?.message)
                 }
                 self.entries.withLock { entries in
                     entries[uid]?.isPending = false
                     entries[uid]?.listing.failure = reader?.failure
-                    if let reader, reader.failure == nil { entries[uid]?.listing.segments = reader.segments }
+                    guard let reader, reader.failure == nil else { return }
+                    entries[uid]?.segments = reader.segments
+                    entries[uid]?.unmerged = nil
                 }
             }
         }
-        return self.entries.withLock { entries in
-            var listing = entries[uid]?.listing ?? ArchiveListing()
-            listing.isCurrent = entries[uid].map { !$0.isPending && $0.key == key && $0.listing.failure == nil } ?? false
-            return listing
-        }
+        return self.listing(of: uid, damaged: damaged, currentFor: key)
     }
 
     /// The last listing, for when the store does not respond.
-    func lastListing(of places: ClusterPaths) -> ArchiveListing {
-        var listing = self.entries.withLock { $0[places.cluster.uid]?.listing } ?? ArchiveListing()
-        listing.isCurrent = false
-        return listing
+    func lastListing(of places: ClusterPaths, damaged: Set<String>) -> ArchiveListing {
+        self.listing(of: places.cluster.uid, damaged: damaged, currentFor: nil)
+    }
+
+    private func listing(of uid: String, damaged: Set<String>, currentFor key: Key?) -> ArchiveListing {
+        self.entries.withLock { entries in
+            guard var entry = entries[uid] else {
+                var listing = ArchiveListing()
+                listing.isCurrent = false
+                return listing
+            }
+            if entry.unmerged != damaged {
+                entry.listing.segments = entry.segments.mergingRuns(except: damaged)
+                entry.unmerged = damaged
+                entries[uid] = entry
+            }
+            entry.listing.isCurrent = !entry.isPending && entry.key == key && entry.listing.failure == nil
+            return entry.listing
+        }
     }
 
     func forget(_ uid: String) {

@@ -16,16 +16,16 @@ extension ClusterPlans {
             return BackupAccount.report(input)
         }
         let places = ClusterPaths(input.cluster)
-        var source = places.backupSource(snapshots, current: cluster.status.clusterID)
-        source.datesEverySnapshot = false
+        let source = places.backupSource(snapshots, current: cluster.status.clusterID)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-        let found = try await blocking { [source] in
+        let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
             return (segments: reader.contents.segments, failures: reader.unreadableRoots)
         }
         if found.segments.isEmpty, let error = found.failures.first { throw error }
-        input.observed.archives.segments = found.segments
+        let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
+        input.observed.archives.segments = found.segments.mergingRuns(except: damaged)
         var report = BackupAccount.report(input)
         report.notes += found.failures.map {
             "a WAL archive cannot be read, so only other copies of the WAL are counted: \($0.message)"

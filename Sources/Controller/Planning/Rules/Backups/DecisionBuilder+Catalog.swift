@@ -49,6 +49,9 @@ extension SegmentSummary {
 }
 
 extension VerificationStatus {
+    /// The paths of the segments that verification found damaged.
+    package var damagedSegmentPaths: Set<String> { Set(self.proofs.flatMap(\.damagedSegments).map(\.path)) }
+
     /// The damage that the last verification of each snapshot found.
     package func results(for segments: [SegmentSummary]) -> VerificationResults {
         var results = VerificationResults()

@@ -227,7 +227,9 @@ extension DecisionBuilder {
                 "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be listed; this is retried",
                 isTransient: true)
         }
-        guard self.input.observed.archives.isCurrent else { return nil }
+        // The observation has no summary of its own for a segment that was found damaged only in this decision.
+        let damaged = [self.status, self.input.cluster.status].map { $0.backup.verification?.damagedSegmentPaths ?? [] }
+        guard self.input.observed.archives.isCurrent, damaged[0] == damaged[1] else { return nil }
         guard !old.isEmpty, !self.input.observed.isBackupStoreHeld else { return nil }
         return self.act(
             .removeSnapshots(old), why: "The retention policy keeps \(verdicts.count - old.count) other snapshots.",
