@@ -31,7 +31,9 @@ enum Architecture {
     static let sharedNames: Set<String> = ["DowngradeInfo"]
 
     /// Protocol requirements of libraries, which no code of ours names.
-    static let usedByLibraries: Set<String> = ["CodingKeys", "deserialize", "OutboundIn"]
+    static let usedByLibraries: Set<String> = [
+        "CodingKeys", "deserialize", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
+    ]
 
     /// The modules that have only pure functions and state machines.
     static let pure: Set<String> = ["Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState"]
