@@ -1,0 +1,94 @@
+"""Measures backups and restores against a bucket with 30 ms of latency. Run it with `scripts/benchmark recovery`."""
+
+import argparse
+import contextlib
+import os
+import shutil
+import signal
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import scenarios
+from environment import BenchmarkError, Environment
+from meter import MB
+
+PARTS = ["aged", "small", "large"]
+MODES = ["plain", "encrypted"]
+SCRATCH_ALLOWANCE = 256 * MB
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/benchmark recovery", description=__doc__)
+    parser.add_argument("--only", action="append", choices=PARTS, help="the part to run; `large` needs 20 GB in TMPDIR")
+    parser.add_argument("--mode", action="append", choices=MODES, help="the kind of store (default: both)")
+    parser.add_argument("--segments", type=int, default=22_680, help="WAL segments in the aged store (default: %(default)s)")
+    parser.add_argument("--snapshots", type=int, default=720, help="snapshots in the aged store (default: %(default)s)")
+    parser.add_argument("--keep", action="store_true", help="keep the directories, with a log of the bucket's requests")
+    return parser.parse_args()
+
+
+@contextlib.contextmanager
+def environment(options: argparse.Namespace, part: str, mode: str) -> Iterator[Environment]:
+    root = Path(tempfile.mkdtemp(prefix="quorate-recovery-")).resolve()
+    print(f"{part}, {mode}" + (f", in {root}" if options.keep else ""), flush=True)
+    program = os.path.abspath(os.environ["QUORATE_BINARY"])
+    try:
+        with contextlib.closing(Environment(program, root, mode == "encrypted", verbose=options.keep)) as created:
+            yield created
+    except BenchmarkError as error:
+        log = (root / "controller.log").read_text().splitlines()[-10:]
+        sys.exit("\n".join([f"recovery benchmark: {error}", "The controller's last log lines:", *log]))
+    finally:
+        if not options.keep:
+            shutil.rmtree(root, ignore_errors=True)
+
+
+def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
+    """Returns the rows of the table for one kind of store."""
+    parts = options.only or PARTS
+    rows: dict[str, float] = {}
+    aged = None
+    if "aged" in parts:
+        with environment(options, "aged", mode) as created:
+            aged = scenarios.aged(created, options.segments, options.snapshots)
+        rows["First upload after a restart without a spool, s"] = aged.first_upload_seconds
+        rows["Lag while retention removes a day's segments, s"] = aged.retention_lag_seconds
+        rows["`quorate backups` after a restart, s"] = aged.backups.seconds
+        rows["`quorate backups` after a restart, requests"] = aged.backups.traffic.requests
+    sizes = {}
+    for part, scale in [("small", 1), ("large", 10)]:
+        if part not in parts:
+            continue
+        with environment(options, part, mode) as created:
+            result = sizes[part] = scenarios.restores(created, scale)
+        name = part.capitalize()
+        scratch = max(cost.scratch for cost in result.readers) - SCRATCH_ALLOWANCE
+        rows[f"{name} restore from the bucket, s"] = result.from_bucket.seconds
+        rows[f"{name} restore, bucket / directory, time"] = result.from_bucket.seconds / result.from_directory.seconds
+        rows[f"{name} restore, preview, s"] = result.preview.seconds
+        rows[f"{name} restore, approval to first write, s"] = result.first_write_seconds
+        rows[f"{name} restore, heap of any command, MB"] = max(cost.heap for cost in result.readers) / MB
+        rows[f"{name} restore, scratch space above 256 MB / snapshot"] = scratch / result.snapshot_bytes
+    if small := sizes.get("small"):
+        rows["Bytes uploaded / written, at 1,000 writes a second"] = small.archiver.traffic.uploaded / small.written_bytes
+    if small and aged:
+        rows["Archiver CPU, aged store / fresh store"] = aged.archiver.cpu_seconds / small.archiver.cpu_seconds
+    if small and (large := sizes.get("large")):
+        rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
+    return rows
+
+
+def main() -> None:
+    options = parse_arguments()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    columns = {mode: measure(options, mode) for mode in options.mode or MODES}
+    print(f"\n| | {' | '.join(mode.capitalize() for mode in columns)} |\n|{' --- |' * (len(columns) + 1)}")
+    for title in next(iter(columns.values())):
+        values = [column[title] for column in columns.values()]
+        print(f"| {title} | {' | '.join(f'{value:.0f}' if value >= 100 else f'{value:.3g}' for value in values)} |")
+
+
+if __name__ == "__main__":
+    main()

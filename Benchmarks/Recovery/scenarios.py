@@ -1,0 +1,174 @@
+"""What is measured: a store that is a week old, and restores of a small and a large cluster."""
+
+import base64
+import dataclasses
+import random
+import shutil
+import time
+
+from aging import AgedStore, rfc3339
+from environment import CLUSTER, LATENCY, STORE_URI, BenchmarkError, Environment, wait_for
+from meter import MB, Cost
+
+# Seconds of writes for which the archiver is measured.
+LOAD_SECONDS = 30
+DAYS = 7
+
+
+@dataclasses.dataclass
+class AgedResults:
+    first_upload_seconds: float
+    backups: Cost
+    retention_lag_seconds: float
+    archiver: Cost
+
+
+@dataclasses.dataclass
+class RestoreResults:
+    snapshot_bytes: int
+    archiver: Cost
+    written_bytes: int
+    from_directory: Cost
+    from_bucket: Cost
+    preview: Cost
+    first_write_seconds: float
+    # Every command that reads the store, including those above.
+    readers: list[Cost]
+
+
+def measure_archiver(environment: Environment, keys: int) -> tuple[Cost, int]:
+    """Returns the cost of the controller at 1,000 writes a second, and the bytes that were written."""
+    environment.lag()
+    with environment.measure_controller("archiving 1,000 writes a second") as cost:
+        written = environment.write(random.Random(3).choices(range(keys), k=1000 * LOAD_SECONDS), rate=1000)
+        environment.lag()
+    return cost, written
+
+
+def build_aged_store(environment: Environment, segments: int, snapshots: int) -> None:
+    """Leaves the controller stopped, without a spool."""
+    environment.bucket.latency = 0
+    environment.start()
+    environment.apply(archive={}, retention={"keepLast": snapshots})
+    for day in range(DAYS + 1):
+        environment.write([0] * (segments // DAYS if day else 1), sizes=(10, 10))
+        environment.call("kv/compaction", revision=environment.revision(), physical=True)
+        environment.run(environment.program, "snapshot", CLUSTER, "--wait")
+    environment.lag()
+    store = AgedStore(environment.store, f"default/{CLUSTER}/{environment.cluster()['metadata']['uid']}", environment.recipient)
+    environment.stop()
+    store.rewrite_archive(next(environment.members.glob("*/data/member/wal")))
+    store.repeat_snapshots(snapshots)
+    environment.bucket.rescan()
+    # A controller indexes the snapshots that it finds.
+    remove_spool(environment)
+    environment.start()
+    environment.lag()
+    wait_for("the index of the snapshots", (environment.store / ".index.json").exists)
+    environment.stop()
+    remove_spool(environment)
+    environment.bucket.latency = LATENCY
+    print(f"  The store has {store.entries:,} segments and {snapshots} snapshots.", flush=True)
+
+
+def remove_spool(environment: Environment) -> None:
+    shutil.rmtree(environment.root / "backups")
+
+
+def aged(environment: Environment, segments: int, snapshots: int) -> AgedResults:
+    build_aged_store(environment, segments, snapshots)
+    began = time.monotonic()
+    environment.start()
+    with environment.measure_controller("restart, until the first upload"):
+        environment.lag()
+    first_upload = time.monotonic() - began
+
+    environment.stop()
+    environment.start()
+    backups = environment.measure_request("restart, backups", "backups", CLUSTER)
+    with environment.measure_controller("until the store is idle"):
+        wait_until_idle(environment)
+    environment.measure_request("backups again", "backups", CLUSTER)
+    environment.measure_request("preview of the newest snapshot", "restore", CLUSTER, expected=3)
+    archiver, _ = measure_archiver(environment, keys=1000)
+
+    # The oldest snapshots all hold the state of the first day. Without them, that day's segments are not needed.
+    (oldest,) = [key for key in environment.bucket.keys if f"/{segments // DAYS - 1:016x}-" in key and key.endswith(".wal")]
+    lags: list[float] = []
+    with environment.measure_controller("retention of a day's segments") as cost:
+        environment.apply(archive={}, retention={"keepLast": snapshots - -(-snapshots // (DAYS + 1))})
+        deadline = time.monotonic() + 600
+        while not lags or oldest in environment.bucket.index:
+            lags.append(environment.lag())
+            if time.monotonic() > deadline:
+                raise BenchmarkError(f"retention did not remove {oldest} after {cost}")
+    return AgedResults(first_upload, backups, max(lags), archiver)
+
+
+def wait_until_idle(environment: Environment) -> None:
+    """Waits for a second with fewer than five requests."""
+    while True:
+        before = environment.bucket.traffic
+        time.sleep(1)
+        if (environment.bucket.traffic - before).requests < 5:
+            return
+
+
+def restores(environment: Environment, scale: float) -> RestoreResults:
+    """At a scale of 1, the snapshot has 100 MB, and 50,000 entries follow it."""
+    keys, entries = int(12_000 * scale), int(50_000 * scale)
+    deleted = base64.b64encode(b"/config/a").decode()
+    environment.start()
+    environment.apply()
+    environment.write(range(keys))
+    environment.call("kv/put", key=deleted, value=deleted)
+    environment.apply(archive={})
+    environment.lag()
+    environment.measure_request("snapshot", "snapshot", CLUSTER, "--wait")
+    snapshot_bytes = max(environment.store.glob("*.snapshot")).stat().st_size
+    generator = random.Random(4)
+    with environment.measure_controller("archiving 4,000 writes a second"):
+        for _ in range(10):
+            environment.write(generator.choices(range(keys), k=entries // 10))
+            environment.call("kv/compaction", revision=environment.revision())
+        environment.lag()
+    target = rfc3339(time.time())
+    environment.call("kv/deleterange", key=deleted)
+    environment.lag()
+    print(f"  The snapshot has {snapshot_bytes // MB:,} MB, and {entries:,} entries follow it.", flush=True)
+
+    restore = ("restore-files", "--data-dir", "scratch/restored", "--from")
+    from_directory = environment.measure_command("restore-files, directory", *restore, str(environment.store))
+    from_bucket = environment.measure_command("restore-files, bucket", *restore, STORE_URI)
+    readers = [
+        from_directory,
+        from_bucket,
+        environment.measure_command("verify", "verify", STORE_URI),
+        environment.measure_command("rehearse", "rehearse", STORE_URI),
+        environment.measure_request("preview --before-delete", "restore", CLUSTER, "--before-delete", "/config/a", expected=3),
+    ]
+    preview = environment.measure_request("preview --to-time", "restore", CLUSTER, "--to-time", target, expected=3)
+    approval, first_write = approve(environment, "--to-time", target)
+    count = environment.call("kv/range", key="AA==", range_end="AA==", count_only=True)["count"]
+    if int(count) != keys + 1:
+        raise BenchmarkError(f"the restored cluster has {count} keys instead of {keys + 1}")
+    wait_until_idle(environment)
+    archiver, written = measure_archiver(environment, keys=1000)
+    readers += [preview, approval]
+    return RestoreResults(snapshot_bytes, archiver, written, from_directory, from_bucket, preview, first_write, readers)
+
+
+def approve(environment: Environment, *target: str) -> tuple[Cost, float]:
+    """Approves the plan that was shown, and returns its cost and the seconds until the new cluster accepts a write."""
+    old_cluster = environment.call("maintenance/status")["header"]["cluster_id"]
+    key = base64.b64encode(b"/registry/pods/p0000000").decode()
+
+    def is_restored() -> bool:
+        environment.endpoint = environment.cluster()["status"]["members"][0]["clientURL"]
+        return bool(environment.call("kv/put", key=key, value=key)["header"]["cluster_id"] != old_cluster)
+
+    with environment.spawn(["restore", CLUSTER, *target, "--approve"]) as process:
+        with environment.measure_controller("approval, until the first write") as cost:
+            wait_for("the restored cluster", is_restored)
+        environment.check_exit(process, 0)
+    return cost, cost.seconds

@@ -1,0 +1,95 @@
+"""Sends guarded transactions over gRPC, as kube-apiserver does."""
+
+import random
+import socket
+import struct
+import time
+import urllib.parse
+from collections.abc import Iterable
+
+from protobuf import bytes_field, number_field
+
+# Frame types and flags of HTTP/2 (RFC 9113, section 6).
+DATA, HEADERS, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 4, 6, 8
+END_STREAM, ACK, END_HEADERS = 1, 1, 4
+MAX_IN_FLIGHT = 100
+# Hexadecimal text, which compresses to half its size.
+NOISE = random.Random(1).randbytes(1 << 20).hex().encode()
+REQUEST_HEADERS = b"".join(
+    bytes([0, len(name)]) + name + bytes([len(value)]) + value
+    for name, value in [
+        (b":method", b"POST"),
+        (b":scheme", b"http"),
+        (b":path", b"/etcdserverpb.KV/Txn"),
+        (b":authority", b"etcd"),
+        (b"content-type", b"application/grpc"),
+        (b"te", b"trailers"),
+    ]
+)
+
+
+def frame(kind: int, flags: int, stream: int, payload: bytes) -> bytes:
+    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
+
+
+def transaction(key: bytes, value: bytes) -> bytes:
+    """Puts a key unless its mod revision is 1, which no key's is."""
+    comparison = number_field(1, 3) + number_field(2, 2) + bytes_field(3, key) + number_field(6, 1)
+    return bytes_field(1, comparison) + bytes_field(2, bytes_field(2, bytes_field(1, key) + bytes_field(2, value)))
+
+
+class Connection:
+    def __init__(self, endpoint: str) -> None:
+        url = urllib.parse.urlsplit(endpoint)
+        self.socket = socket.create_connection((url.hostname, url.port or 2379), timeout=120)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.reader = self.socket.makefile("rb")
+        self.window = 65535
+        self.in_flight = 0
+        self.next_stream = 1
+        preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, b"")
+        self.socket.sendall(preface + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30)))
+
+    def send(self, request: bytes) -> None:
+        message = struct.pack(">BI", 0, len(request)) + request
+        while self.in_flight >= MAX_IN_FLIGHT or self.window < len(message):
+            self.receive()
+        stream = self.next_stream
+        self.socket.sendall(frame(HEADERS, END_HEADERS, stream, REQUEST_HEADERS) + frame(DATA, END_STREAM, stream, message))
+        self.next_stream += 2
+        self.window -= len(message)
+        self.in_flight += 1
+
+    def receive(self) -> None:
+        head, flags, stream = struct.unpack(">IBI", self.reader.read(9))
+        kind, payload = head & 0xFF, self.reader.read(head >> 8)
+        if kind == WINDOW_UPDATE and stream == 0:
+            self.window += int.from_bytes(payload, "big")
+        elif kind in (SETTINGS, PING) and not flags & ACK:
+            self.socket.sendall(frame(kind, ACK, 0, payload if kind == PING else b""))
+        elif kind == HEADERS and flags & END_STREAM:
+            self.in_flight -= 1
+
+    def close(self) -> None:
+        while self.in_flight:
+            self.receive()
+        self.reader.close()
+        self.socket.close()
+
+
+def write(endpoint: str, keys: Iterable[int], rate: float, sizes: tuple[int, int]) -> int:
+    """Writes each numbered key, at most `rate` a second, and returns the bytes of the keys and values.
+
+    Responses are not decoded: the caller checks the revision.
+    """
+    connection, generator = Connection(endpoint), random.Random(2)
+    began, written = time.monotonic(), 0
+    for count, number in enumerate(keys):
+        start = generator.randrange(len(NOISE) - sizes[1])
+        key, value = b"/registry/pods/p%07d" % number, NOISE[start : start + generator.randint(*sizes)]
+        if (delay := began + count / rate - time.monotonic()) > 0:
+            time.sleep(delay)
+        connection.send(transaction(key, value))
+        written += len(key) + len(value)
+    connection.close()
+    return written
