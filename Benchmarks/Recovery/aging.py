@@ -143,9 +143,9 @@ class AgedStore:
         for path in self.path.glob("*.manifest.json"):
             manifest = json.loads(path.read_bytes())
             del manifest["checksum"]
-            originals.append((manifest, (self.path / manifest["name"]).read_bytes()))
-            suffix = path.name.removeprefix(manifest["name"])
-            (self.path / manifest["name"]).unlink()
+            file = self.path / f"{manifest['name']}.snapshot"
+            originals.append((manifest, file.read_bytes()))
+            file.unlink()
             path.unlink()
         originals.sort(key=lambda original: int(original[0]["number"]))
         previous = {"previous": "", "previousName": ""}
@@ -153,8 +153,8 @@ class AgedStore:
             source, copy = divmod(number * len(originals), count)
             manifest, data = originals[source]
             taken = rfc3339(self.time_of(manifest["raftIndex"]) - (count - copy) // len(originals))
-            name = f"{manifest['cluster']}-{taken.replace('-', '').replace(':', '')}.snapshot"
+            name = f"{manifest['cluster']}-{taken.replace('-', '').replace(':', '').lower()}"
             text = with_checksum({**manifest, **previous, "name": name, "takenAt": taken, "number": number + 1})
-            (self.path / name).write_bytes(data)
-            (self.path / f"{name}{suffix}").write_bytes(text)
+            (self.path / f"{name}.snapshot").write_bytes(data)
+            (self.path / f"{name}.manifest.json").write_bytes(text)
             previous = {"previous": sha256(text), "previousName": name}
