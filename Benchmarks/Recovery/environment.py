@@ -32,7 +32,7 @@ def wait_for(what: str, condition: Callable[[], object], timeout: float = 600) -
     """Returns the seconds until the condition held. It does not hold while a server is unreachable or a field is absent."""
     began = time.monotonic()
     while time.monotonic() < began + timeout:
-        with contextlib.suppress(OSError, KeyError, http.client.HTTPException):
+        with contextlib.suppress(OSError, LookupError, http.client.HTTPException):
             if condition():
                 return time.monotonic() - began
         time.sleep(0.05)

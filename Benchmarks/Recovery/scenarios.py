@@ -164,7 +164,7 @@ def approve(environment: Environment, *target: str) -> tuple[Cost, float]:
     key = base64.b64encode(b"/registry/pods/p0000000").decode()
 
     def is_restored() -> bool:
-        environment.endpoint = environment.cluster()["status"]["members"][0]["clientURL"]
+        environment.endpoint = environment.cluster()["status"]["members"][0]["endpoint"]
         return bool(environment.call("kv/put", key=key, value=key)["header"]["cluster_id"] != old_cluster)
 
     with environment.spawn(["restore", CLUSTER, *target, "--approve"]) as process:
