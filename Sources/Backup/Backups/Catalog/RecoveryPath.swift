@@ -64,10 +64,12 @@ extension BackupCatalog {
 
 extension Timeline {
     /// A path from each usable snapshot to the next one or to the end of its range, newest first; then one from the first
-    /// entry.
+    /// entry. Of snapshots that end at the same entry, only the newest has a path.
     public var pathsFromEachBase: [RecoveryPath] {
         let fromStart = self.ranges.first?.isFromStart == true ? [self.path(from: nil)] : []
-        return self.snapshots.reversed().map { self.path(from: $0) } + fromStart
+        var entries: Set<UInt64> = []
+        let bases = self.snapshots.reversed().filter { entries.insert($0.contents.raftIndex).inserted }
+        return bases.map { self.path(from: $0) } + fromStart
     }
 
     /// The path from a snapshot, or from the first entry, to the next usable snapshot or to the end of its range.
@@ -79,7 +81,14 @@ extension Timeline {
         let range = self.range(continuing: index)
         let next = range?.snapshots.first { $0.contents.raftIndex > index }?.contents.raftIndex
         // The segment with the snapshot's last entry is included: it has the time mark of that entry.
-        path.segments = range?.segments.filter { $0.last >= index && $0.after < next ?? .max } ?? []
+        let segments = range?.segments ?? []
+        // The segments of a range are in the order of both their first and their last entries.
+        var (first, end) = (0, segments.count)
+        while first < end {
+            let middle = (first + end) / 2
+            if segments[middle].last < index { first = middle + 1 } else { end = middle }
+        }
+        path.segments = Array(segments[first...].prefix { $0.after < next ?? .max })
         if next == nil { path.gap = self.gap(after: range?.last ?? index) }
         return path
     }

@@ -55,6 +55,9 @@ public struct BackupDisk: Disk {
         return (place.files, found.files.filter { !$0.name.utf8.dropFirst(folderLength).contains(UInt8(ascii: "/")) })
     }
 
+    /// Frees the scratch space of the downloads that nobody has open.
+    package func discardDownloads() { self.fetched.removeClosed() }
+
     /// See ``BackupStores/reading(bucketOf:)``.
     public func reading(bucketOf place: S3Location) -> BackupDisk {
         var disk = self

@@ -95,6 +95,12 @@ final class FetchedFiles: Sendable {
         if needsWatch, let keeps { self.watch(keeps) }
     }
 
+    /// Frees the scratch space of all closed files.
+    func removeClosed() {
+        let removed = self.state.withLock { state in state.closed.map(\.key).compactMap { state.remove($0) } }
+        withExtendedLifetime(removed) {}
+    }
+
     private func watch(_ keeps: Duration) {
         let time = DispatchTimeInterval.seconds(Int(clamping: keeps.components.seconds) + 1)
         DispatchQueue.global().asyncAfter(deadline: .now() + time) { [weak self] in

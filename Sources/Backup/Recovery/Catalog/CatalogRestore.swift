@@ -135,8 +135,8 @@ struct CatalogRestore {
         var paths = catalog.paths(to: target, preferring: current)
         if target == .latest, !self.source.replaysArchive {
             let newest = catalog[current]?.snapshots.last ?? catalog.usableSnapshots.last
-            paths = (catalog[newest?.labels.clusterID]?.pathsFromEachBase.prefix(1) ?? []).map { path in
-                var path = path
+            paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
+                var path = timeline.path(from: timeline.snapshots.last)
                 (path.segments, path.isSnapshotAlone) = ([], true)
                 if path.gap?.cause != .damagedSnapshot { path.gap = nil }
                 return path

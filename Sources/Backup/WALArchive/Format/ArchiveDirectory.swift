@@ -122,7 +122,16 @@ public struct ArchiveDirectory: Sendable {
             if !all.contains(segment) { catalog.damaged[segment] = "is missing, although its manifest is here" }
         }
         let segments = kept.filter { $0.hasSuffix(Self.segmentSuffix) }
-        let closedCount = segments.count { all.contains($0 + Self.manifestSuffix) }
+        let closed = segments.filter { all.contains($0 + Self.manifestSuffix) }
+        let wanted = closed.indices.filter { scope.includes(closed[$0], at: $0, of: closed.count) }.map { closed[$0] }
+        let read = try ConcurrentReads.map(wanted, in: self.path) { name throws(BackupError) in
+            let result = Result { () throws(BackupError) in
+                try self.readClosed(name, isEncoded: all.contains(name + Self.storedSuffix), disk)
+            }
+            if case .failure(let error) = result, error.code == .unavailable { throw error }
+            return result
+        }
+        let records = Dictionary(zip(wanted, read)) { first, _ in first }
         var (sequence, isAdjacent): (UInt64?, Bool) = (nil, true)
         for name in segments {
             let expected = sequence.map { $0 &+ 1 }
@@ -134,13 +143,9 @@ public struct ArchiveDirectory: Sendable {
             if let first = catalog.open.first {
                 catalog.damaged[first] = catalog.damaged[first] ?? "has no manifest, although later segments have"
             }
-            let isRead = scope.includes(name, at: catalog.closedNames.count, of: closedCount)
             catalog.closedNames.append(name)
-            if isRead {
-                try self.add(
-                    name, isEncoded: all.contains(name + Self.storedSuffix), isAdjacent: isAdjacent, to: &catalog, disk)
-            }
-            isAdjacent = isRead
+            if let record = records[name] { try self.add(name, record, isAdjacent: isAdjacent, to: &catalog) }
+            isAdjacent = records[name] != nil
             if let expected, let sequence, sequence != expected, catalog.damaged[name] == nil {
                 catalog.damaged[name] = "the segments before it are missing"
             }
@@ -159,31 +164,49 @@ public struct ArchiveDirectory: Sendable {
         }
     }
 
+    /// What the small files of a closed segment say.
+    private struct ClosedRecord: Sendable {
+        var segment: ArchivedSegment
+        /// Of the manifest's file.
+        var sha256: String
+        var stored: StoredForm?
+        /// Of the segment's file, in bytes.
+        var size: Int64
+    }
+
+    private func readClosed(_ name: String, isEncoded: Bool, _ disk: any Disk) throws(BackupError) -> ClosedRecord {
+        let path = "\(self.path)/\(name)\(Self.manifestSuffix)"
+        let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
+        let segment = try ArchivedSegment(decoding: bytes, of: path)
+        guard segment.name == name else {
+            throw BackupError(.damaged, "\(path): describes \(segment.name), which does not match its name")
+        }
+        let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
+        guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was read") }
+        let stored = try isEncoded ? self.storedForm(of: name, disk) : nil
+        return ClosedRecord(segment: segment, sha256: sha256(bytes), stored: stored, size: size)
+    }
+
     /// - Parameter isAdjacent: False if the manifest before it was skipped, so that the link between them cannot be checked.
     private func add(
-        _ name: String, isEncoded: Bool, isAdjacent: Bool, to catalog: inout Catalog, _ disk: any Disk
+        _ name: String, _ result: Result<ClosedRecord, BackupError>, isAdjacent: Bool, to catalog: inout Catalog
     ) throws(BackupError) {
         try self.noting(name, in: &catalog) { catalog throws(BackupError) in
-            let path = "\(self.path)/\(name)\(Self.manifestSuffix)"
-            let bytes = try self.read(path, limit: 1 << 20, disk, gone: .conflict)
-            let segment = try ArchivedSegment(decoding: bytes, of: path)
-            guard segment.name == name else {
-                throw BackupError(.damaged, "\(path): describes \(segment.name), which does not match its name")
-            }
-            let size = try self.onDisk { () throws(DiskError) in try disk.stat("\(self.path)/\(name)")?.size }
-            guard let size else { throw BackupError(.conflict, "\(self.path)/\(name): was removed while it was read") }
-            if isEncoded { catalog.stored[name] = try self.storedForm(of: name, disk) }
-            let expected = catalog.stored[name]?.sizeBytes ?? segment.sizeBytes
-            guard size == expected || size == segment.sizeBytes else {
-                throw BackupError(.damaged, "\(self.path)/\(name): has \(size) bytes, not the \(expected) of its manifest")
+            let record = try result.get()
+            let segment = record.segment
+            catalog.stored[name] = record.stored
+            let expected = record.stored?.sizeBytes ?? segment.sizeBytes
+            guard record.size == expected || record.size == segment.sizeBytes else {
+                throw BackupError(
+                    .damaged, "\(self.path)/\(name): has \(record.size) bytes, not the \(expected) of its manifest")
             }
             let before = catalog.closed.last?.last ?? catalog.start
             guard !isAdjacent || segment.previous == catalog.head && (before == nil || segment.after == before) else {
                 let what = catalog.closed.last.map { "the manifest before it, of \($0.name)" } ?? "where the archive begins"
-                throw BackupError(.damaged, "\(path): does not follow \(what)")
+                throw BackupError(.damaged, "\(self.path)/\(name)\(Self.manifestSuffix): does not follow \(what)")
             }
             catalog.closed.append(segment)
-            catalog.head = sha256(bytes)
+            catalog.head = record.sha256
         }
     }
 

@@ -65,6 +65,8 @@ extension ArchiveDirectory {
     ///   after the second question sees the new start.
     @discardableResult
     func prune(through index: UInt64, mayRemove: () -> Bool) throws(BackupError) -> Bool {
+        // A segment is named after its first entry, so the second name tells whether the first segment may go.
+        if let second = try self.oldestSegments()?.dropFirst().first, max(second.index, 1) - 1 > index { return false }
         // Whoever has changed it since then has seen something else: that one removes.
         let start = try self.files.stat(self.folder + Self.startName)
         let catalog = try self.catalog(.through(index))
@@ -114,10 +116,30 @@ extension ArchiveDirectory {
         }.count
     }
 
+    /// The segments that have a file on the first page of a listing, oldest first. Nil if the archive has no other page, so that
+    /// listing all of it costs no more.
+    private func oldestSegments() throws(BackupError) -> [SegmentName]? {
+        guard SnapshotLocation.isInBucket(self.path) else { return nil }
+        let page = try self.files.list(self.folder, after: "", firstPageOnly: true)
+        guard !page.isLast else { return nil }
+        let length = "\(SegmentName(sequence: 0, index: 0))".count
+        let names = Set(page.files.map { String($0.name.dropFirst(self.folder.count).prefix(length)) })
+        return names.sorted().compactMap { SegmentName($0) }
+    }
+
     /// The first mark that proves an entry; nil while there is none.
     public func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
+        // After retention, the oldest snapshot ends in one of the first segments.
+        if let oldest = try self.oldestSegments(), let last = oldest.last, last.index > index,
+            let mark = try self.firstMark(from: index, in: oldest.map(\.description))
+        {
+            return mark
+        }
         let catalog = try self.catalog(.ends(0))
-        let names = (catalog.closedNames + catalog.open).sorted()
+        return try self.firstMark(from: index, in: (catalog.closedNames + catalog.open).sorted())
+    }
+
+    private func firstMark(from index: UInt64, in names: [String]) throws(BackupError) -> TimeMark? {
         // A segment is named after its first entry.
         let first = names.lastIndex { SegmentName($0).map { $0.index <= index } ?? false } ?? 0
         for name in names[first...] {

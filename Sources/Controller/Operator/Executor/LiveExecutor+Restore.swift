@@ -48,8 +48,12 @@ extension LiveExecutor {
         return try await withTaskCancellationHandler {
             try await blocking {
                 try? staged.removeAbandonedWork()
+                // Another preview may need the downloads again. A restore needs their space for the first member's data.
+                let downloads = question.stagesData ? self.disk as? BackupDisk : nil
+                defer { downloads?.discardDownloads() }
                 // Any other preview is dropped, because this build needs the space.
                 if let preview = self.previews.take(of: places.cluster.uid), preview.answers(question) {
+                    downloads?.discardDownloads()
                     return (try staged.copy(preview.file, progress: Self.progress(report)), preview.resolved)
                 }
                 let builder = RestoreBuilder(
