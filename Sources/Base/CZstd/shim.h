@@ -1,5 +1,6 @@
 #include <stddef.h>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 /// The outcome of one call of a streaming function. `status` is libzstd's return value.
 typedef struct {
@@ -20,4 +21,8 @@ static inline quorate_zstd_step quorate_zstd_decompress(
     ZSTD_outBuffer out = {output, capacity, 0};
     size_t status = ZSTD_decompressStream(context, &out, &in);
     return (quorate_zstd_step){in.pos, out.pos, status};
+}
+
+static inline int quorate_zstd_is_out_of_memory(size_t status) {
+    return ZSTD_getErrorCode(status) == ZSTD_error_memory_allocation;
 }

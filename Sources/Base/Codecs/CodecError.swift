@@ -11,10 +11,18 @@ public struct CodecError: Error, Hashable, CustomStringConvertible {
 
     public var code: Code
     public var message: String
+    /// Whether the file may be intact, although the code is `damaged`: it failed no check, but cannot be decoded here.
+    package var isUnsupported = false
 
     public init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
+    }
+
+    /// - Parameter message: Names the format, and the command that unpacks it.
+    init(unsupported message: String) {
+        self.init(.damaged, message)
+        self.isUnsupported = true
     }
 
     public var description: String { self.message }

@@ -16,16 +16,19 @@ public enum ContentFormat: Sendable, Hashable, CaseIterable {
 
     /// Nil for anything else, which includes all of etcd's own files.
     public init?(of prefix: some Collection<UInt8>) {
-        guard let format = Self.allCases.first(where: { prefix.starts(with: $0.magic) }) else { return nil }
+        guard let format = Self.allCases.first(where: { $0.matches(prefix) }) else { return nil }
         self = format
     }
 
-    private var magic: [UInt8] {
+    private func matches(_ prefix: some Collection<UInt8>) -> Bool {
         switch self {
-        case .age: Array("age-encryption.org/".utf8)
-        case .zstd: [0x28, 0xB5, 0x2F, 0xFD]
-        case .gzip: [0x1F, 0x8B, 0x08]
-        case .zip: [0x50, 0x4B, 0x03, 0x04]
+        case .age: return prefix.starts(with: "age-encryption.org/".utf8) || prefix.starts(with: ArmorDecoder.magic)
+        case .zstd:
+            // pzstd starts with a skippable frame, which has one of 16 magic numbers.
+            let isSkippable = (prefix.first ?? 0) & 0xF0 == 0x50 && prefix.dropFirst().starts(with: [0x2A, 0x4D, 0x18])
+            return isSkippable || prefix.starts(with: [0x28, 0xB5, 0x2F, 0xFD])
+        case .gzip: return prefix.starts(with: [0x1F, 0x8B, 0x08])
+        case .zip: return prefix.starts(with: [0x50, 0x4B, 0x03, 0x04])
         }
     }
 }
@@ -40,7 +43,7 @@ public final class ContentDecoder: StreamDecoder {
     private let identities: Identities?
     private var prefix: [UInt8] = []
     private var outer: (any StreamDecoder)?
-    /// Decodes what `outer` has decrypted.
+    /// Decodes what `outer` has decrypted, or taken out of its armor.
     private var inner: ContentDecoder?
 
     public init(identities: Identities?) {
@@ -64,6 +67,9 @@ public final class ContentDecoder: StreamDecoder {
 
     private func recognize() {
         switch (ContentFormat(of: self.prefix), self.identities) {
+        case (.age, let identities?) where self.prefix.starts(with: ArmorDecoder.magic):
+            self.outer = ArmorDecoder()
+            self.inner = ContentDecoder(identities: identities)
         case (.age, let identities?):
             self.outer = AgeDecoder(identities: identities)
             self.inner = ContentDecoder(identities: nil)

@@ -5,14 +5,16 @@ internal import CZlib
     private static let outputSize = 1 << 20
 
     private let state: UnsafeMutableRawPointer
-    private let format: String
+    private let isGzip: Bool
     private var input = InputBuffer()
     private var isBetweenStreams = false
 
     init(isGzip: Bool) {
         unsafe self.state = quorate_inflate_new(isGzip ? 1 : 0)
-        self.format = isGzip ? "gzip" : "zip"
+        self.isGzip = isGzip
     }
+
+    private var format: String { self.isGzip ? "gzip" : "zip" }
 
     deinit {
         unsafe quorate_inflate_free(self.state)
@@ -21,7 +23,10 @@ internal import CZlib
     func append(_ bytes: [UInt8]) { self.input.append(bytes) }
 
     func next(isAtEnd: Bool) throws(CodecError) -> [UInt8]? {
-        while !(self.isBetweenStreams && self.input.unread.isEmpty) {
+        while true {
+            // Tapes and `dd conv=sync` pad a file with zeros, which `gzip -d` ignores.
+            if self.isBetweenStreams, self.isGzip { self.input.consume(self.input.unread.prefix(while: { $0 == 0 }).count) }
+            if self.isBetweenStreams, self.input.unread.isEmpty { break }
             var step = quorate_inflate_step()
             let output = unsafe [UInt8](unsafeUninitializedCapacity: Self.outputSize) { output, count in
                 step = unsafe self.input.unread.withUnsafeBytes { input in

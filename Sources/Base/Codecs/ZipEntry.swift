@@ -26,10 +26,10 @@ public struct ZipEntry: Sendable {
         let files = try Self.entries(of: archive).filter { entry in
             !entry.name.hasSuffix("/") && !entry.name.hasSuffix(".rkestate") && !entry.name.hasPrefix("__MACOSX/")
         }
-        guard files.count == 1 else { throw Self.invalid("has \(files.count) files, not one snapshot; unpack it first") }
+        guard files.count == 1 else { throw Self.unsupported("has \(files.count) files, not one snapshot") }
         self = files[0]
         guard !self.isEncrypted, [0, 8].contains(self.method) else {
-            throw Self.invalid("has a password, or a compression method other than deflate; unpack it first")
+            throw Self.unsupported("has a password, or a compression method other than deflate")
         }
         // The central directory points at the entry's local header, which the data follows.
         let header = try Record(archive, at: self.range.lowerBound, count: 30, signature: 0x0403_4B50)
@@ -79,8 +79,12 @@ public struct ZipEntry: Sendable {
             let wide = try Record(archive, at: tail[end - 12, 8], count: 56, signature: 0x0606_4B50)
             (count, start) = (wide[40, 8], wide[48, 8])
         }
-        guard count <= self.maxDirectorySize else { throw self.invalid("has too many files; unpack it first") }
+        guard count <= self.maxDirectorySize else { throw self.unsupported("has too many files") }
         return start..<start + count
+    }
+
+    private static func unsupported(_ what: String) -> Failure {
+        .format(CodecError(unsupported: "this zip archive \(what); unpack it first with unzip"))
     }
 
     fileprivate static func invalid(_ what: String) -> Failure { .format(CodecError(.damaged, "this zip archive \(what)")) }

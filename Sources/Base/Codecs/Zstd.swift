@@ -37,9 +37,11 @@ internal import CZstd
     }
 }
 
-/// Decompresses any number of zstd frames. libzstd refuses windows above 128 MiB, which bounds the memory.
+/// Decompresses any number of zstd frames. Its memory is bounded by the frame's window, and by the size of the content.
 @safe final class ZstdDecoder: StreamDecoder {
     private static let outputSize = 1 << 20
+    /// The base-2 logarithm of the largest window: 2 GiB, as `zstd --long=31` writes. Quorate's own files need 512 KiB.
+    private static let maxWindowLog: Int32 = 31
 
     private let context: OpaquePointer
     private var input = InputBuffer()
@@ -47,6 +49,7 @@ internal import CZstd
 
     init() {
         unsafe self.context = ZSTD_createDCtx()
+        unsafe ZSTD_DCtx_setParameter(self.context, ZSTD_d_windowLogMax, Self.maxWindowLog)
     }
 
     deinit {
@@ -64,6 +67,10 @@ internal import CZstd
                         self.context, input.baseAddress, input.count, output.baseAddress, Self.outputSize)
                 }
                 count = step.written
+            }
+            guard quorate_zstd_is_out_of_memory(step.status) == 0 else {
+                throw CodecError(
+                    unsupported: "there is not enough memory for its zstd window; unpack it with zstd -d --long=31")
             }
             try requireSuccess(step, "its zstd data is damaged")
             self.input.consume(step.read)

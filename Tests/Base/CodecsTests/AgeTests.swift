@@ -86,6 +86,27 @@ func sample(_ count: Int) -> [UInt8] {
         #expect(error?.message == "f must hold identities (AGE-SECRET-KEY-1…), but line 2 is something else")
     }
 
+    @Test(arguments: [7, 10_007])
+    func armorIsRead(step: Int) throws {
+        let (tools, content, identity) = (try Tools(), sample(70_000), try AgeIdentity(key: randomBytes(32)))
+        try tools.open("content", .create).write(content, at: 0)
+        try tools.run("age -a -r \(identity.recipient) content > lf; gzip -c content | age -a -r \(identity.recipient) > gz")
+        try tools.run("sed 's/$/\\r/' lf > crlf")
+        for name in ["lf", "gz", "crlf"] {
+            let file = try tools.read(name)
+            #expect(try decode(file, with: ContentDecoder { [identity] }, step: step) == content, "\(name)")
+            let error = #expect(throws: CodecError.self) { try decode(file.dropLast(9), with: ContentDecoder { [identity] }) }
+            #expect(error?.code == .damaged)
+        }
+    }
+
+    @Test func aKeyGivenAsAPathIsNotQuoted() {
+        let line = Bech32.encode(randomBytes(32), prefix: "age-secret-key-").uppercased()
+        let error = #expect(throws: CodecError.self) { try AgeIdentity.all(inFile: "/etc/\(line)", on: RealDisk()) }
+        #expect(error?.message == "a private key was given instead of the path of an identity file")
+        #expect(!AgeIdentity.appears(in: "./age-secret-key-1.txt"))
+    }
+
     @Test func thePlaceholderOfTheExamplesEncryptsNothing() throws {
         let zero = try #require(AgeRecipient("age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z"))
         #expect(#expect(throws: CodecError.self) { try Encoding(recipients: [zero]).encode([1]) }?.code == .invalidKey)

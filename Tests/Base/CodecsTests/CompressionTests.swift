@@ -14,6 +14,16 @@ import Testing
         #expect(error == CodecError(.damaged, "its \(tool) data is truncated"))
     }
 
+    @Test(arguments: [
+        "pzstd -q -c content > file", "cat content | zstd --long=31 > file", "gzip -c content > file; truncate -s +30000 file",
+    ])
+    func variantsOfOtherToolsAreRead(script: String) throws {
+        let (tools, content) = (try Tools(), sample(50_000))
+        try tools.open("content", .create).write(content, at: 0)
+        try tools.run(script)
+        #expect(try decode(try tools.read("file"), with: ContentDecoder(identities: nil)) == content)
+    }
+
     @Test(
         "A zip archive: deflated, stored, ZIP64, streamed, and with RKE's state",
         arguments: ["zip a.zip db", "zip -0 a.zip db", "zip -fz a.zip db", "zip - db | cat > a.zip", "zip a.zip x.rkestate db"])

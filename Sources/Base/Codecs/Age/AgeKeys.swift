@@ -23,7 +23,7 @@ public struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
 /// A private X25519 key of age, written `AGE-SECRET-KEY-1…`. Printing it shows only its recipient.
 public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable {
     /// The largest identity file, in bytes.
-    private static let maxFileSize = 1 << 20
+    package static let maxFileSize = 1 << 20
 
     let key: [UInt8]
     public let recipient: AgeRecipient
@@ -33,8 +33,19 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
         self.recipient = AgeRecipient(key: try AgePrimitives.publicKey(of: key))
     }
 
+    /// Whether a text contains a private key, so that it must be neither printed nor stored. A file name such as
+    /// `age-secret-key-1.txt` does not.
+    package static func appears(in text: String) -> Bool {
+        text.uppercased().split(separator: "AGE-SECRET-KEY-", omittingEmptySubsequences: false).dropFirst().contains { rest in
+            rest.prefix(while: { $0.isLetter || $0.isNumber || $0 == "-" }).count >= 40
+        }
+    }
+
     /// Reads an identity file. Blocks.
     public static func all(inFile path: String, on disk: any Disk) throws(CodecError) -> [AgeIdentity] {
+        guard !self.appears(in: path) else {
+            throw CodecError(.invalidKey, "a private key was given instead of the path of an identity file")
+        }
         let bytes: [UInt8]
         do throws(DiskError) {
             let file = try disk.open(path, .read)
