@@ -1,6 +1,6 @@
 package import Recovery
 
-/// What `restore --data-dir` prints.
+/// What `restore-files` prints.
 package enum RestoreReportView {
     package static func lines(_ report: RestoreReport, style: Style) -> [String] {
         var lines = ["\(style.paint("restored", .green)) \(report.dataDirectory), target \(report.target)"]
@@ -8,14 +8,19 @@ package enum RestoreReportView {
             ("revision", "\(report.revision)" + (report.writtenBy.map { ", written at or before \($0)" } ?? "")),
             ("HashKV", report.hashKV.map { String($0) } ?? "unknown"),
             ("last entry", "\(report.index)" + (report.term > 0 ? " of term \(report.term)" : "")),
-            ("cluster", "\(report.clusterID), new"),
-            ("member", report.memberID),
+        ])
+        if let sha256 = report.snapshotSHA256 {
+            lines += self.rows([("checksum", sha256)])
+        } else {
+            lines += self.rows([("cluster", "\(report.clusterID), new"), ("member", report.memberID)])
+        }
+        lines += self.rows([
             (
                 "starts at",
                 "revision \(report.startRevision)"
                     + (report.bump == 0
                         ? ", not bumped" : ", bumped by \(report.bump)\(report.isMarkedCompacted ? ", compacted" : "")")
-            ),
+            )
         ])
         if report.bump > 0 { lines.append("  \(report.bumpReason)") }
         lines += self.section("Decisions", report.choices)
@@ -25,6 +30,8 @@ package enum RestoreReportView {
         if let time = report.time { lines += self.section("Point in time", time.sentences) }
         lines += self.section("Data loss", report.losses + ["any writes after revision \(report.revision)"])
         lines += self.section("Notes", report.notes)
+        lines += self.section("Other members", report.otherMembers)
+        guard report.snapshotSHA256 == nil else { return lines }
         return lines + ["", "The report is in \(report.dataDirectory).report.json"]
     }
 

@@ -21,6 +21,9 @@ struct OfflineCommandTests {
             ["restore", "orders", "--ended-leases"], ["restore", "orders", "--prefix", "/a", "--deleted-until", "0"],
             ["restore", "--from", "a", "--data-dir", "b", "--prefix", "/a"],
             ["restore-files"], ["restore-files", "--from", "a"], ["restore-files", "--data-dir", "b"],
+            ["restore-files", "--snapshot-file", "b"], ["restore-files", "--from", "a", "--snapshot-file", "s3://b/c"],
+            ["restore-files", "--from", "a", "--snapshot-file", "b", "--data-dir", "c"],
+            ["restore-files", "--from", "a", "--snapshot-file", "b", "--name", "m1"],
             ["restore-files", "orders", "--from", "a", "--data-dir", "b"],
             ["restore", "--from", "a"], ["restore", "orders", "--from", "a", "--data-dir", "b"],
             ["restore", "--data-dir", "b"], ["restore", "--from", "a", "--to-revision", "5"],
@@ -50,6 +53,7 @@ struct OfflineCommandTests {
             ["restore", "orders", "--prefix", "", "--to-revision", "5", "--deleted-until", "9", "--approve", "--list", "abc"],
             ["restore", "--from", "a", "--from", "b", "--data-dir", "c"],
             ["restore-files", "--from", "a", "--from", "b", "--data-dir", "c"],
+            ["restore-files", "--from", "a", "--snapshot-file", "b", "--to-revision", "5", "--bump-revision", "7"],
             [
                 "restore-files", "--from", "a", "--data-dir", "c", "--name", "m1", "--initial-cluster",
                 "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380", "--initial-cluster-token", "t",

@@ -30,6 +30,14 @@ public struct ClusterIdentity: Sendable, Hashable {
         self.memberID = self.members.first { $0.name == cluster.name }?.id ?? 0
     }
 
+    /// The same members with a cluster ID that also depends on their data, so that they reject peers with other data. etcd
+    /// reads the cluster ID from the WAL, and never computes it again.
+    func bound(to state: RestoredState) -> ClusterIdentity {
+        var identity = self
+        identity.clusterID = Self.id(Self.bigEndian(self.clusterID) + state.digest)
+        return identity
+    }
+
     private static func id(_ text: String) -> UInt64 { self.id(Array(text.utf8)) }
 
     private static func id(_ bytes: [UInt8]) -> UInt64 {

@@ -13,6 +13,17 @@ public enum Restore {
         try self.work(request, disk, progress) { work throws(RecoveryError) in try work.run() }
     }
 
+    /// Restores into one snapshot file with its SHA-256 and the revision bump inside, for `etcdutl snapshot restore` and the
+    /// tools that are built on it.
+    /// - Parameter request: Its `dataDirectory` is the path of the file, which must not exist. Its `cluster` is not used.
+    package static func writeSnapshot(
+        _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
+    ) throws(RecoveryError) -> RestoreReport {
+        let output = SnapshotFileWriter(path: request.dataDirectory, disk: disk)
+        try output.checkIsFree()
+        return try self.work(request, disk, progress) { work throws(RecoveryError) in try work.writeSnapshot(output) }
+    }
+
     /// Tries a restore, and reports its result: restores the data, without making a new cluster, and removes it again. So a
     /// target that cannot be reached is found before anything else is touched.
     /// - Parameter request: The trial uses its data directory.

@@ -48,6 +48,14 @@ public struct RestoreReport: Sendable, Hashable {
         }
     }
 
+    /// What keeps members that were restored to different states from forming one cluster.
+    enum PeerCheck: Sendable, Hashable {
+        /// The cluster ID depends on the state.
+        case clusterID
+        /// Nothing does: the cluster ID is the one that `etcdutl` computes.
+        case unchecked
+    }
+
     public var target: RestoreTarget
     /// What the target means, where that had to be found out.
     public var meaning: String?
@@ -92,6 +100,10 @@ public struct RestoreReport: Sendable, Hashable {
     /// Further remarks.
     public var notes: [String] = []
     public var time: TimeEvidence?
+    /// Nil unless a data directory was made for one of several members.
+    var peerCheck: PeerCheck?
+    /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
+    package var snapshotSHA256: String?
 
     init(target: RestoreTarget, dataDirectory: String) {
         self.target = target
@@ -112,6 +124,35 @@ public struct RestoreReport: Sendable, Hashable {
             revision: self.revision, startRevision: self.startRevision, sources: parts + unsure + self.losses + self.notes)
     }
 
+    /// What the restores of the other members must have in common with this one: a sentence each.
+    package var otherMembers: [String] {
+        if self.snapshotSHA256 != nil {
+            return ["restore every member from this same file; it needs no --bump-revision"]
+        }
+        guard let peerCheck else { return [] }
+        let hash = self.hashKV.map { String($0) } ?? "unknown"
+        let state =
+            "these must be the same on every member: revision \(self.revision), HashKV \(hash), "
+            + "start revision \(self.startRevision), cluster ID \(self.clusterID)"
+        switch peerCheck {
+        case .clusterID:
+            let mark = self.bump > 0 && !self.isMarkedCompacted ? " --no-mark-compacted" : ""
+            return [
+                state,
+                "the cluster ID depends on the restored data, so members that differ reject each other (cluster ID mismatch)",
+                "restore the others from the same sources with the same target, --initial-cluster and "
+                    + "--initial-cluster-token, and with --bump-revision \(self.bump)\(mark)",
+                "or write one file with --snapshot-file, and restore all members from it, also with etcdutl",
+            ]
+        case .unchecked:
+            return [
+                state,
+                "restore the others from the same snapshot file, with --bump-revision 0 or with etcdutl",
+                "the cluster ID is etcdutl's, so a member from another snapshot would join and diverge: compare HashKV",
+            ]
+        }
+    }
+
     /// The report as it is written beside the directory, and printed with `--json`.
     public var node: Node {
         var node: Mapping = [
@@ -124,6 +165,12 @@ public struct RestoreReport: Sendable, Hashable {
             "choices": Self.strings(self.choices),
             "parts": .sequence(self.parts.map(\.node)), "losses": Self.strings(self.losses), "notes": Self.strings(self.notes),
         ]
+        if let snapshotSHA256 {
+            for key in ["dataDirectory", "clusterID", "memberID"] { node[key] = Node?.none }
+            node["snapshotFile"] = .string(self.dataDirectory)
+            node["sha256"] = .string(snapshotSHA256)
+        }
+        if !self.otherMembers.isEmpty { node["otherMembers"] = Self.strings(self.otherMembers) }
         if let unconfirmed { node["unconfirmedEntries"] = Self.range(unconfirmed) }
         if let leftOut { node["leftOutEntries"] = Self.range(leftOut) }
         if let time { node["time"] = time.node }

@@ -56,7 +56,7 @@ public struct RestoreRequest: Sendable, Hashable {
 }
 
 /// The cluster that the restored directory begins. Its members get new ids, and it gets a new cluster id, from their peer URLs
-/// and the token.
+/// and the token. With several members, the cluster id also depends on the restored data.
 public struct NewCluster: Sendable, Hashable {
     /// A member's name, and the URLs at which other members reach it.
     public struct Member: Sendable, Hashable {

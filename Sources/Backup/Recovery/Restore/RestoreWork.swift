@@ -32,20 +32,37 @@ struct RestoreWork {
 
     mutating func run() throws(RecoveryError) -> RestoreReport {
         let hash = try self.makeDatabase()
-        let identity = ClusterIdentity(self.request.cluster)
-        try self.becomeNewCluster(identity, hash)
-        if self.report.isAuthEnabled {
-            self.report.notes.append("authentication is enabled in it: users and passwords are restored too")
-        }
+        try self.survey(hash)
+        try self.chooseBump()
+        let identity = try self.chooseIdentity()
+        try self.becomeNewCluster(identity)
         try self.writer.writeLog(identity)
+        self.report.clusterID = hexadecimal(identity.clusterID)
+        self.report.memberID = hexadecimal(identity.memberID)
+        self.completeReport()
+        try self.writer.publish(report: self.report.node.json(isPretty: true))
+        return self.report
+    }
+
+    /// Makes the database, and publishes it as a snapshot file. The work directory is removed, also on failure.
+    mutating func writeSnapshot(_ output: SnapshotFileWriter) throws(RecoveryError) -> RestoreReport {
+        let writer = self.writer
+        defer { try? writer.abandon() }
+        let hash = try self.makeDatabase()
+        try self.survey(hash)
+        try self.chooseBump()
+        try self.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster))
+        let sha256 = try output.publish(writer.database, progress: self.progress)
+        self.report.snapshotSHA256 = sha256
+        self.completeReport()
+        return self.report
+    }
+
+    private mutating func completeReport() {
         self.report.choices = self.plan.choices
         self.report.notes = self.plan.notes + self.report.notes
         self.report.meaning = self.plan.meaning
-        self.report.clusterID = hexadecimal(identity.clusterID)
-        self.report.memberID = hexadecimal(identity.memberID)
         if let table { self.report = table.named(self.report) }
-        try self.writer.publish(report: self.report.node.json(isPretty: true))
-        return self.report
     }
 
     /// Makes the database, reports on it, and removes it again.
@@ -327,8 +344,7 @@ struct RestoreWork {
             entriesAfter: last > self.report.index ? last - self.report.index : 0, hasMajority: self.evidence.hasMajority)
     }
 
-    private mutating func becomeNewCluster(_ identity: ClusterIdentity, _ hash: UInt32?) throws(RecoveryError) {
-        try self.survey(hash)
+    private mutating func chooseBump() throws(RecoveryError) {
         let bumpEvidence = self.bumpEvidence
         self.report.bump = RevisionBump.amount(self.request.bump, bumpEvidence)
         self.report.bumpReason = Self.reason(self.request.bump, bumpEvidence)
@@ -338,10 +354,39 @@ struct RestoreWork {
             throw RecoveryError(.refused, "", "--bump-revision \(self.report.bump) leaves no room for further revisions")
         }
         self.report.startRevision = start
+    }
+
+    /// The IDs of the new cluster. They are etcd's, except that the cluster ID of several members depends on the restored
+    /// state. An unchanged snapshot keeps etcd's cluster ID, so that `etcdutl` can restore the other members from it.
+    private mutating func chooseIdentity() throws(RecoveryError) -> ClusterIdentity {
+        let identity = ClusterIdentity(self.request.cluster)
+        guard identity.members.count > 1 else { return identity }
+        let state = try RestoredState(self.made(), report: self.report, disk: self.disk)
+        // etcdutl keeps the alarm NOSPACE, which is dropped here.
+        if self.isUnchangedSnapshot, !state.hasAlarms {
+            self.report.peerCheck = .unchecked
+            return identity
+        }
+        self.report.peerCheck = .clusterID
+        return identity.bound(to: state)
+    }
+
+    /// Whether the only source is a snapshot file, and nothing was replayed, rewound or bumped.
+    private var isUnchangedSnapshot: Bool {
+        guard self.request.chosen == nil, self.evidence.sources.count == 1, self.evidence.logs.isEmpty,
+            let database = self.evidence.databases.first
+        else { return false }
+        return database.file.hasHash && database.revision == self.report.revision && self.report.bump == 0
+    }
+
+    private mutating func becomeNewCluster(_ identity: ClusterIdentity) throws(RecoveryError) {
         let rebirth = NewClusterWriter(
-            identity: identity, bumpedRevision: self.report.bump > 0 ? start : nil,
+            identity: identity, bumpedRevision: self.report.bump > 0 ? self.report.startRevision : nil,
             marksCompacted: self.report.isMarkedCompacted, release: self.request.release)
         self.report.notes += try rebirth.run(self.writer.database, disk: self.disk)
+        if self.report.isAuthEnabled {
+            self.report.notes.append("authentication is enabled in it: users and passwords are restored too")
+        }
     }
 
     private static func reason(_ request: RevisionBump.Request, _ evidence: RevisionBump.Evidence) -> String {

@@ -4,12 +4,18 @@ internal import Platform
 internal import Recovery
 internal import Rendering
 
-/// How a data directory is made from files. Named as etcdutl names them, where it has them.
+/// How a data directory or a snapshot file is made from files. Named as etcdutl names them, where it has them.
 struct RestoreFileOptions: ParsableArguments {
     @Option(
         name: .long, help: ArgumentHelp("The data directory to create. It must be empty or not exist.", valueName: "dir"),
         completion: .directory)
     var dataDir: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Write one snapshot file instead of a data directory. It must not exist.", valueName: "path"),
+        completion: .file())
+    var snapshotFile: String?
 
     @Option(name: .customLong("name"), help: ArgumentHelp("The member's name. The default is `default`.", valueName: "name"))
     var memberName: String?
@@ -70,15 +76,28 @@ struct RestoreFileOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the report as JSON.")
     var json = false
 
+    /// Whether any option is given that only a data directory has.
+    private var describesDataDirectory: Bool {
+        self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
+            || self.initialAdvertisePeerUrls != nil
+    }
+
     /// Whether any of these is.
     var isGiven: Bool {
-        self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
-            || self.initialAdvertisePeerUrls != nil || self.bumpRevision != nil || self.markCompacted != nil
+        self.describesDataDirectory || self.snapshotFile != nil || self.bumpRevision != nil || self.markCompacted != nil
             || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
             || self.sourceVersion != nil || self.json || !self.keyring.identity.isEmpty
     }
 
     func validate() throws {
+        if self.snapshotFile != nil, self.describesDataDirectory {
+            throw ValidationError(
+                "--snapshot-file cannot be combined with --data-dir, --name or the --initial-* options. Give those to the "
+                    + "tool that restores the file.")
+        }
+        if let snapshotFile, snapshotFile.isEmpty || snapshotFile.contains("://") {
+            throw ValidationError("--snapshot-file must be a local path, such as ./restored.db.")
+        }
         if let bumpRevision, bumpRevision < 0 { throw ValidationError("--bump-revision must not be negative.") }
         if self.bumpRevision == 0, self.markCompacted == true {
             throw ValidationError("--mark-compacted and --bump-revision 0 cannot be combined.")
@@ -93,9 +112,11 @@ struct RestoreFileOptions: ParsableArguments {
         do { _ = try self.cluster() } catch { throw ValidationError(error.description) }
     }
 
-    /// What ``validate()`` cannot see: whether the sources and the directory are given.
+    /// What ``validate()`` cannot see: whether the sources and the output are given.
     func validate(sources: [String]) throws {
-        guard self.dataDir != nil else { throw ValidationError("--data-dir is required: the directory to create.") }
+        guard self.dataDir != nil || self.snapshotFile != nil else {
+            throw ValidationError("--data-dir or --snapshot-file is required: the directory or the file to create.")
+        }
         guard !sources.isEmpty else { throw ValidationError("--from is required: the source to restore from.") }
     }
 
@@ -113,7 +134,7 @@ struct RestoreFileOptions: ParsableArguments {
         var paths: [String] = []
         for source in sources { paths.append(try Files.local(source)) }
         var request = RestoreRequest(
-            from: paths, to: self.dataDir ?? "", target: target, cluster: cluster,
+            from: paths, to: self.dataDir ?? self.snapshotFile ?? "", target: target, cluster: cluster,
             bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)
         request.release = self.etcdVersion.flatMap { DataVersion($0) }
         request.sourceReleases = self.sourceVersion.map { [$0] } ?? []
@@ -130,8 +151,10 @@ struct RestoreFileOptions: ParsableArguments {
     ) throws(CommandError) {
         var request = try self.request(from: sources, to: point.target)
         request.allowsDamagedLog = point.allowDamagedLog
-        let report = try output.run { progress throws(RecoveryError) in
-            try Recovery.Restore.run(request, disk: disk, progress: progress)
+        let writesSnapshot = self.snapshotFile != nil
+        let report = try output.run { progress throws(RecoveryError) -> RestoreReport in
+            if writesSnapshot { return try Recovery.Restore.writeSnapshot(request, disk: disk, progress: progress) }
+            return try Recovery.Restore.run(request, disk: disk, progress: progress)
         }
         if self.json {
             output.print(report.node)

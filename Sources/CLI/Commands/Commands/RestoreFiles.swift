@@ -2,7 +2,7 @@ internal import ArgumentParser
 
 struct RestoreFiles: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Build a new data directory from snapshots, data directories and WALs.",
+        abstract: "Build a data directory or a snapshot file from backups and WALs.",
         discussion: """
             Needs neither a controller nor a running etcd. etcd and `quorate member` start from the directory as a new cluster.
 
@@ -13,6 +13,12 @@ struct RestoreFiles: ParsableCommand {
 
             The revision is bumped past any that clients can have seen, and the gap is marked as compacted, so that no watch \
             resumes from a revision that now means something else. Leases keep their remaining TTL.
+
+            Members that are restored separately need the same sources and options. The cluster ID depends on the restored \
+            data, so members that differ reject each other. The report says what must be the same on every member.
+
+            --snapshot-file writes one ordinary snapshot instead, with its checksum and the revision bump inside. Restore all \
+            members from it with `etcdutl snapshot restore`, or give it to kubespray, K3s, RKE2 or Talos.
 
             --from also takes the SQLite database of K3s, state.db, as the only source. Stop K3s first.
 
@@ -26,6 +32,8 @@ struct RestoreFiles: ParsableCommand {
                 --from ./data/m3 --data-dir ./new
               quorate restore-files --from ./data/m1 --data-dir ./new \\
                 --before-delete /registry/pods/default/db
+              quorate restore-files --from ./backups --snapshot-file restored.db \\
+                --to-time 2026-11-22T14:03:22Z
               quorate restore-files --from /var/lib/rancher/k3s/server/db/state.db \\
                 --data-dir ./new --bump-revision 0
             """)
@@ -38,7 +46,7 @@ struct RestoreFiles: ParsableCommand {
     var from: [String] = []
 
     @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions
-    @OptionGroup(title: "The new data directory") var files: RestoreFileOptions
+    @OptionGroup(title: "The new data directory or snapshot file") var files: RestoreFileOptions
 
     func validate() throws {
         try self.files.validate(sources: self.from)
