@@ -98,11 +98,21 @@ public struct BackupDisk: Disk {
     public func stat(_ path: String) throws(DiskError) -> FileInfo? {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.stat(path) }
         let place = try self.place(path, "stat")
-        if let file = try self.file(place, path) {
-            return FileInfo(isDirectory: false, size: file.size, modified: file.modified)
+        do throws(DiskError) {
+            if let file = try self.file(place, path) {
+                return FileInfo(isDirectory: false, size: file.size, modified: file.modified)
+            }
+        } catch {
+            // A policy that allows the objects below a prefix denies the object that has the prefix as its name.
+            guard error.code == EACCES, let directory = try? self.directory(place, path) else { throw error }
+            return directory
         }
-        guard let newest = try self.below(place, path, "stat").files.map(\.modified).max() else { return nil }
-        return FileInfo(isDirectory: true, size: 0, modified: newest)
+        return try self.directory(place, path)
+    }
+
+    private func directory(_ place: (files: any BackupFiles, name: String), _ path: String) throws(DiskError) -> FileInfo? {
+        let newest = try self.below(place, path, "stat").files.map(\.modified).max()
+        return newest.map { FileInfo(isDirectory: true, size: 0, modified: $0) }
     }
 
     public func rename(_ from: String, to: String) throws(DiskError) {
