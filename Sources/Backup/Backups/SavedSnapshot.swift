@@ -107,6 +107,10 @@ extension BackupError {
         }
     }
 
+    /// Whether bytes were read and failed a check, or the store said that a file is not there. Any other error says nothing about
+    /// the state of a backup.
+    package var provesDamage: Bool { [.damaged, .incomplete, .notFound].contains(self.code) }
+
     /// Turns an error of the disk into a `BackupError`; a `BackupError` stays as it is.
     package init(wrapping error: any Error) {
         switch error {

@@ -1,3 +1,4 @@
+internal import Glibc
 public import Platform
 
 extension SnapshotManifest {
@@ -5,17 +6,19 @@ extension SnapshotManifest {
     public var hasManifest: Bool { !self.sha256.isEmpty }
 
     /// Reads the manifest next to a snapshot file, which need not exist any more. Blocks.
-    /// - Returns: Nil if there is none, or it is damaged or cannot be read.
-    /// - Throws: Only if the store is unavailable.
+    /// - Returns: Nil if there is none, or it is damaged.
+    /// - Throws: If it cannot be read.
     public static func beside(_ snapshot: String, disk: any Disk) throws(BackupError) -> SnapshotManifest? {
         guard snapshot.hasSuffix(SnapshotDirectory.snapshotSuffix) else { return nil }
         let path = snapshot.dropLast(SnapshotDirectory.snapshotSuffix.count) + SnapshotDirectory.manifestSuffix
         do {
             let bytes = try SnapshotDirectory.read(String(path), disk)
             return try SnapshotManifest(decoding: bytes, of: String(path), uri: SnapshotLocation(path: snapshot).uri)
+        } catch let error as DiskError where [ENOENT, ENOTDIR, EISDIR].contains(error.code) {
+            return nil
         } catch {
             let error = BackupError(wrapping: error)
-            guard error.code != .unavailable else { throw error }
+            guard error.provesDamage else { throw error }
             return nil
         }
     }

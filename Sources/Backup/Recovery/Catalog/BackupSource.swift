@@ -20,6 +20,8 @@ public struct BackupSource: Sendable, Hashable {
     public var replaysArchive = true
     /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
     public var skipsDamagedSnapshots = false
+    /// See ``ArchiveInventory/skipsUnreadableFiles``.
+    var skipsUnreadableFiles = false
     /// What a reader of the report must know about the store: a sentence each.
     var notes: [String] = []
     /// The first error that made a file unusable, which says more than "nothing to restore from".
@@ -88,7 +90,7 @@ public struct BackupSource: Sendable, Hashable {
 
     /// The inventory that reads this source's archives.
     public func inventory(on disk: any Disk) -> ArchiveInventory {
-        ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
+        var inventory = ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
             segment, disk throws(BackupError) in
             do throws(RecoveryError) {
                 let facts = try LogWalk.run(segment.directory, segments: [segment.name], disk: disk)
@@ -98,9 +100,12 @@ public struct BackupSource: Sendable, Hashable {
                 return (stretch?.lastIndex, damage.map { "at byte \($0.offset): \($0.what)" })
             } catch {
                 if error.code == .needsIdentity { throw BackupError(.needsIdentity, error.description) }
-                throw BackupError(error.isStoreAway ? .unavailable : .disk, error.what)
+                guard error.code == .disk else { throw BackupError(.damaged, error.what) }
+                throw BackupError(error.isStoreAway ? .unavailable : .disk, error.description)
             }
         }
+        inventory.skipsUnreadableFiles = self.skipsUnreadableFiles
+        return inventory
     }
 
     // MARK: Snapshots without a manifest
@@ -144,7 +149,7 @@ public struct BackupSource: Sendable, Hashable {
                 labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: database.modified),
                 sizeBytes: database.imageSize, sha256: "", contents: contents, previous: "")
         } catch {
-            guard !error.isStoreAway else { throw error }
+            guard error.code != .disk else { throw error }
             self.notes.append("\(error); it has no manifest either, and is skipped")
             self.firstError = self.firstError ?? error
             return nil
@@ -180,7 +185,7 @@ public struct BackupSource: Sendable, Hashable {
                             }
                         })
                 } catch {
-                    guard !error.isStoreAway else { throw error }
+                    guard error.code != .disk else { throw error }
                 }
                 clusters[segment.clusterID] = cluster
             }

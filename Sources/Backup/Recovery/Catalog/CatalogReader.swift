@@ -12,6 +12,8 @@ public struct CatalogReader {
     public private(set) var unreadableRoots: [BackupError] = []
     /// The first error that made a file unusable.
     private(set) var firstError: RecoveryError?
+    /// Why a snapshot could not be read. The catalog offers paths without it, but it is not known to be damaged.
+    private(set) var unreadableSnapshot: RecoveryError?
     /// Why each encrypted file could not be opened, by its path. Their stored bytes are intact.
     private(set) var unopened: [String: RecoveryError] = [:]
     let inventory: ArchiveInventory
@@ -113,12 +115,16 @@ public struct CatalogReader {
     }
 
     /// Records that a snapshot is damaged, cannot be read, or cannot be decrypted.
-    /// - Throws: The error, if it only says that the store is unavailable.
+    /// - Throws: If the store is unavailable, or a second snapshot cannot be read: the cause is then not in the snapshots.
     mutating func reject(_ snapshot: SnapshotManifest, _ error: RecoveryError) throws(RecoveryError) {
         guard !error.isStoreAway else { throw error }
         guard error.code != .needsIdentity else {
             self.unopened[try snapshot.path] = error
             return
+        }
+        if error.code != .damaged, !self.inventory.skipsUnreadableFiles {
+            if let first = self.unreadableSnapshot { throw first }
+            self.unreadableSnapshot = error
         }
         self.firstError = self.firstError ?? error
         self.results.damagedSnapshots[snapshot.name] = error.description

@@ -52,6 +52,7 @@ struct CatalogRestore {
                 "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
                     + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
+        source.skipsUnreadableFiles = request.allowsDamagedLog
         var request = request
         (request.sources, request.backups) = (others, nil)
         self.source = source
@@ -98,6 +99,7 @@ struct CatalogRestore {
             var ends = path
             ends.segments = Array(path.segments.suffix(1))
             if try self.reader.verify(ends, checksHash: !self.request.skipsHashCheck) { continue }
+            if let error = self.unreadableFile(lowering: path, to: target) { throw error }
             var request = try self.request(along: path, to: target)
             request.chosen?.missingIdentity = failed.map(\.error).first { $0.code == .needsIdentity }
             request.deletedAt = deletedAt
@@ -121,6 +123,7 @@ struct CatalogRestore {
                 failed.append((path, error))
             }
         }
+        if let unreadable = self.reader.unreadableSnapshot { throw unreadable.withRemedyForUnreadable }
         guard let (path, error) = failed.first else { throw self.nothing(reaches: target) }
         if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
@@ -128,6 +131,18 @@ struct CatalogRestore {
         }
         guard self.request.allowsDamagedLog else { throw RecoveryError(gap) }
         return try work(try self.request(along: path, to: .latest), self.reader.inventory.disk)
+    }
+
+    /// The error of a file that could not be read, if the path may end earlier because of it. Nil if the user accepts that.
+    private func unreadableFile(lowering path: RecoveryPath, to target: RestoreTarget) -> RecoveryError? {
+        guard !self.request.allowsDamagedLog else { return nil }
+        // A replay that does not reach its revision fails by itself.
+        if case .revision = target { return nil }
+        if let error = self.reader.unreadableSnapshot, path.gap != nil { return error.withRemedyForUnreadable }
+        guard let error = self.reader.unreadableRoots.first, self.source.replaysArchive, self.request.sources.isEmpty,
+            path.segments.isEmpty || path.gap != nil
+        else { return nil }
+        return RecoveryError(error).withRemedyForUnreadable
     }
 
     private func paths(to target: RestoreTarget) -> [RecoveryPath] {
@@ -250,6 +265,15 @@ struct ChosenBackups: Sendable, Hashable {
 }
 
 extension RecoveryError {
+    /// The error of a backup that could not be read, with what to do about it.
+    fileprivate var withRemedyForUnreadable: RecoveryError {
+        var error = self
+        error.what +=
+            ". That does not show that the backup is damaged: fix the cause and try again. To restore without it, and lose what "
+            + "only it holds, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
+        return error
+    }
+
     /// Refuses a restore that would end at a gap.
     init(_ gap: Timeline.Gap) {
         self.init(

@@ -14,7 +14,7 @@ public struct ReplayResult: Sendable, Hashable {
 public struct StoreVerification: Sendable {
     /// With everything that was found.
     public let catalog: BackupCatalog
-    /// Everything that is damaged, missing or unreadable: a sentence each.
+    /// Everything that is damaged or missing: a sentence each.
     public private(set) var problems: [String] = []
     /// Why each encrypted file could not be opened: a sentence each. Only the stored bytes of those were checked.
     public private(set) var unopened: [String] = []
@@ -23,6 +23,7 @@ public struct StoreVerification: Sendable {
 
     /// Reads every snapshot and every segment, and replays each continuous range of the archive from its oldest snapshot.
     /// - Parameter scratch: A path that does not exist. Nothing is left there.
+    /// - Throws: If a file cannot be read, or the scratch space is full. Neither says anything about the backups.
     public init(_ source: BackupSource, scratch: String, disk: any Disk, progress: ProgressReport? = nil) throws(RecoveryError)
     {
         var reader = CatalogReader(source, disk: disk, progress: progress)
@@ -31,6 +32,7 @@ public struct StoreVerification: Sendable {
             do throws(RecoveryError) {
                 try SnapshotTrial.check(snapshot, at: try snapshot.path, disk: disk, progress: progress)
             } catch {
+                guard error.code != .disk else { throw error }
                 try reader.reject(snapshot, error)
             }
         }

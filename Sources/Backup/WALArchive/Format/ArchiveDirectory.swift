@@ -236,10 +236,7 @@ public struct ArchiveDirectory: Sendable {
         do throws(BackupError) { try work(&catalog) } catch {
             switch error.code {
             case .conflict: catalog.isMoving = true
-            // A bucket that cannot be reached says nothing about its files.
-            case .unavailable: throw error
-            case .disk where SnapshotLocation.isInBucket(self.path): throw error
-            default: break
+            default: guard error.provesDamage else { throw error }
             }
             catalog.damaged[name] = error.message
         }
@@ -309,7 +306,7 @@ public struct ArchiveDirectory: Sendable {
     /// The same for a file that is known to exist, which saves a request in a bucket.
     func listedTimes(of segment: String) throws(BackupError) -> [TimeMark] {
         let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
-        return try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk), of: path).marks
+        return try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk, gone: .notFound), of: path).marks
     }
 
     /// Continues the marks of a segment. The rest of a line that an interrupted writer left is overwritten.

@@ -19,6 +19,8 @@ public struct ArchiveInventory {
 
     /// Reads segments that exist only in pieces too, and decodes them if the given disk does.
     public private(set) var disk: any Disk
+    /// Whether a file that cannot be read counts as lost. Otherwise it is an error. The user must have agreed to lose data.
+    package var skipsUnreadableFiles = false
     /// Reads files as they are stored.
     private var source: any Disk
     /// The same, but never from an earlier listing.
@@ -80,7 +82,7 @@ public struct ArchiveInventory {
     /// Reads the time marks of a segment that was only listed, which dates the snapshots that end in it.
     package func addingTimes(to segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         var segment = segment
-        self.add(try Self.marks(of: segment, isListed: false, self.disk).marks, to: &segment)
+        self.add(try Self.marks(of: segment, isListed: false, self.disk, self.skipsUnreadableFiles).marks, to: &segment)
         return segment
     }
 
@@ -89,7 +91,7 @@ public struct ArchiveInventory {
     ///   ``BackupError/Code/conflict`` if retention has removed it since it was listed.
     public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         // The marks are read first: while an archive grows, the entries that they name are durable before them.
-        let (marks, timesFailure) = try Self.marks(of: segment, isListed: false, self.disk)
+        let (marks, timesFailure) = try Self.marks(of: segment, isListed: false, self.disk, self.skipsUnreadableFiles)
         let expected = max(segment.last, segment.damage?.lostThrough ?? 0, marks.last?.index ?? 0)
         var (verified, reason) = (segment, segment.damage?.reason)
         do throws(BackupError) {
@@ -101,6 +103,8 @@ public struct ArchiveInventory {
             if error.code == .needsIdentity {
                 guard let damage = try self.storedDamage(of: segment) else { throw error }
                 reason = damage
+            } else if !error.provesDamage, !self.skipsUnreadableFiles, try self.exists(segment.path) {
+                throw error
             }
             verified.last = segment.after
             reason = reason ?? "it cannot be read: \(error.message)"
@@ -125,6 +129,10 @@ public struct ArchiveInventory {
         return verified
     }
 
+    private func exists(_ path: String) throws(BackupError) -> Bool {
+        do throws(DiskError) { return try PiecedDisk(self.current).stat(path) != nil } catch { throw BackupError(error) }
+    }
+
     /// What is wrong with the stored bytes of an encrypted segment. Pieces have their own hashes, which a listing checks.
     private func storedDamage(of segment: SegmentSummary) throws(BackupError) -> String? {
         do throws(BackupError) {
@@ -136,7 +144,7 @@ public struct ArchiveInventory {
             }
             return nil
         } catch {
-            guard error.code != .unavailable else { throw error }
+            guard error.provesDamage else { throw error }
             return error.message
         }
     }
@@ -233,10 +241,10 @@ public struct ArchiveInventory {
         wanted.formUnion(withSnapshot.prefix(Self.datedCount) + withSnapshot.suffix(Self.datedCount))
         var described: Set<Int> = []
         while !wanted.isEmpty {
-            let (places, disk) = (wanted.sorted(), self.disk)
+            let (places, disk, skips) = (wanted.sorted(), self.disk, self.skipsUnreadableFiles)
             described.formUnion(places)
             let marks = try ConcurrentReads.map(places.map { segments[$0] }, in: directory) { segment throws(BackupError) in
-                try Self.marks(of: segment, isListed: names.contains(segment.name + ArchiveDirectory.timesSuffix), disk)
+                try Self.marks(of: segment, isListed: names.contains(segment.name + ArchiveDirectory.timesSuffix), disk, skips)
             }
             for (place, marks) in zip(places, marks) {
                 let end = place + 1 < files.count ? segments[place].last : nil
@@ -289,12 +297,14 @@ public struct ArchiveInventory {
     private typealias Marks = (marks: [TimeMark], failure: String?)
 
     /// - Parameter isListed: Whether a listing has shown the file of the marks.
-    private static func marks(of segment: SegmentSummary, isListed: Bool, _ disk: any Disk) throws(BackupError) -> Marks {
+    private static func marks(
+        of segment: SegmentSummary, isListed: Bool, _ disk: any Disk, _ skipsUnreadable: Bool
+    ) throws(BackupError) -> Marks {
         do throws(BackupError) {
             let directory = ArchiveDirectory(segment.directory, disk: disk)
             return (try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name), nil)
         } catch {
-            guard error.code != .unavailable else { throw error }
+            guard error.provesDamage || skipsUnreadable && error.code != .unavailable else { throw error }
             return ([], error.message)
         }
     }
@@ -311,14 +321,16 @@ public struct ArchiveInventory {
         return (try? ArchiveStart(decoding: bytes, of: directory))?.first ?? ""
     }
 
-    /// Nil if the file cannot be read. Throws only if the store is unavailable.
+    /// Nil if the file is gone or has changed since it was listed.
     private func read(_ path: String, on disk: (any Disk)? = nil) throws(BackupError) -> [UInt8]? {
         do throws(DiskError) {
             let file = try (disk ?? self.source).open(path, .read)
             defer { try? file.close() }
             return try file.read(at: 0, count: Int(min(try file.size(), PieceChain.maximumPiece)))
         } catch {
-            guard !error.isStoreAway else { throw BackupError(error) }
+            guard [ENOENT, ESTALE].contains(error.code) || self.skipsUnreadableFiles && !error.isStoreAway else {
+                throw BackupError(error)
+            }
             return nil
         }
     }
@@ -341,8 +353,9 @@ public struct ArchiveInventory {
                 try self.disk.stat(segment.path + ArchiveDirectory.timesSuffix)?.size ?? 0
             )
         } catch {
-            guard !error.isStoreAway else { throw BackupError(error) }
-            return error.code == ENOENT ? nil : .init("its pieces cannot be read: \(error)", lostThrough: nil)
+            if error.code == ENOENT { return nil }
+            guard self.skipsUnreadableFiles, !error.isStoreAway else { throw BackupError(error) }
+            return .init("its pieces cannot be read: \(error)", lostThrough: nil)
         }
         guard let name = names.max() else { return nil }
         guard let bytes = try self.read("\(folder)/\(name)"), let piece = try? ArchivePiece(decoding: bytes, of: name) else {

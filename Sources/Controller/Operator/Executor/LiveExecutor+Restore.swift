@@ -34,7 +34,9 @@ extension LiveExecutor {
             return .restorable(resolved)
         } catch {
             try? await blocking { try staged.removeWork() }
-            if question.stagesData, isStoreAway(error) { throw error }
+            // A backup of the cluster's own store that cannot be read now may be readable at the next attempt.
+            let isUnreadable = question.from == nil && (error as? RecoveryError)?.code == .disk
+            if question.stagesData, isStoreAway(error) || isUnreadable { throw error }
             return .refused("\(error)")
         }
     }
