@@ -63,7 +63,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
     ],
     "Runtimes": [
-        Module("Runtimes", "CPlatform Domain Platform"),
+        Module("Runtimes", "Backups CPlatform Domain Platform"),
         Module(
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Operator Platform Resources",

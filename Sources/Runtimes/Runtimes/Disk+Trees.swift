@@ -1,4 +1,4 @@
-internal import Glibc
+internal import Backups
 public import Platform
 
 extension Disk {
@@ -40,14 +40,7 @@ extension Disk {
     /// Deletes a file, or a directory with all that is in it. A symbolic link is deleted, never followed. Nothing when
     /// nothing is there.
     public func removeTree(_ path: String) throws(DiskError) {
-        do {
-            return try self.remove(path)
-        } catch {
-            if error.code == ENOENT { return }
-            guard error.code == ENOTEMPTY || error.code == EEXIST || error.code == EISDIR else { throw error }
-        }
-        for name in try self.list(path) { try self.removeTree(path + "/" + name) }
-        try self.remove(path)
+        try self.deleteTree(path)
     }
 }
 

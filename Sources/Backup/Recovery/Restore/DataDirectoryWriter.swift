@@ -1,3 +1,4 @@
+internal import Backups
 internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
@@ -69,9 +70,9 @@ struct DataDirectoryWriter {
         }
         try RecoveryError.onDisk { () throws(DiskError) in
             // The proof goes last.
-            for name in names where name != Self.marker { try self.removeTree("\(self.temporary)/\(name)") }
+            for name in names where name != Self.marker { try self.disk.deleteTree("\(self.temporary)/\(name)") }
             try self.disk.syncDirectory(self.temporary)
-            try self.removeTree(self.temporary)
+            try self.disk.deleteTree(self.temporary)
             try self.disk.syncDirectory(self.parent)
         }
     }
@@ -141,13 +142,5 @@ struct DataDirectoryWriter {
             try self.disk.remove("\(self.path)/\(Self.marker)")
             try self.disk.syncDirectory(self.path)
         }
-    }
-
-    private func removeTree(_ path: String) throws(DiskError) {
-        guard let info = try self.disk.stat(path) else { return }
-        if info.isDirectory {
-            for name in try self.disk.list(path) { try self.removeTree("\(path)/\(name)") }
-        }
-        try self.disk.remove(path)
     }
 }

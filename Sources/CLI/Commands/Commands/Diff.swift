@@ -1,9 +1,9 @@
 internal import ArgumentParser
 internal import Domain
-internal import Glibc
 internal import Platform
 internal import Recovery
 internal import Rendering
+internal import Runtimes
 internal import YAML
 
 struct DiffCommand: ParsableCommand {
@@ -64,8 +64,8 @@ struct DiffCommand: ParsableCommand {
 
     func run() throws {
         let disk = try self.keyring.backupDisk()
-        let scratch = "\(ProcessEnvironment.variable("TMPDIR") ?? "/tmp")/quorate-diff-\(getpid())"
-        defer { try? Self.removeTree(scratch, disk) }
+        let scratch = try ScratchDirectory.make(prefix: "quorate-diff-", for: "temporary copies")
+        defer { try? RealDisk().removeTree(scratch) }
         try self.run(Output.standard(), scratch: scratch, disk: disk)
     }
 
@@ -95,13 +95,5 @@ struct DiffCommand: ParsableCommand {
         var point = DiffPoint(parsing: text)
         point.path = try Files.local(point.path)
         return point
-    }
-
-    private static func removeTree(_ path: String, _ disk: any Disk) throws {
-        guard let info = try disk.stat(path) else { return }
-        if info.isDirectory {
-            for name in try disk.list(path) { try Self.removeTree("\(path)/\(name)", disk) }
-        }
-        try disk.remove(path)
     }
 }

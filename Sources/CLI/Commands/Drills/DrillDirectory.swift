@@ -10,22 +10,10 @@ struct DrillDirectory: Sendable {
 
     private static let prefix = "quorate-drill-"
 
-    private static var parent: String {
-        let given = ProcessEnvironment.variable("TMPDIR") ?? ""
-        // Members are found by their paths, which have no double slashes.
-        return given.hasPrefix("/") ? absolutePath(given) : "/tmp"
-    }
-
     /// Makes one, and removes those that killed drills have left, with the members that still run there.
     static func make(on disk: RealDisk) throws -> DrillDirectory {
         self.removeLeftovers(disk)
-        var template = Array("\(self.parent)/\(self.prefix)XXXXXX".utf8CString)
-        guard unsafe mkdtemp(&template) != nil else {
-            let reason = unsafe String(cString: strerror(errno))
-            throw CommandError(
-                .failed, "\(self.parent): cannot create a directory for the drill: \(reason); set TMPDIR to another directory")
-        }
-        let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let path = try ScratchDirectory.make(prefix: self.prefix, for: "the drill")
         let lock = try disk.open("\(path)/lock", .create)
         _ = try lock.tryLock()
         return DrillDirectory(path: path, lock: lock)
@@ -49,8 +37,8 @@ struct DrillDirectory: Sendable {
     }
 
     private static func removeLeftovers(_ disk: RealDisk) {
-        for name in (try? disk.list(self.parent)) ?? [] where name.hasPrefix(self.prefix) {
-            let path = "\(self.parent)/\(name)"
+        for name in (try? disk.list(ScratchDirectory.parent)) ?? [] where name.hasPrefix(self.prefix) {
+            let path = "\(ScratchDirectory.parent)/\(name)"
             // Anybody may make such a directory in /tmp.
             var info = stat()
             guard unsafe lstat(path, &info) == 0, info.st_mode & S_IFMT == S_IFDIR, info.st_uid == geteuid() else { continue }

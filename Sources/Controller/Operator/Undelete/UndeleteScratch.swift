@@ -1,4 +1,5 @@
 internal import Platform
+internal import Runtimes
 
 /// A directory for the files of one run, held by a lock. What ended runs left is removed when the next one begins.
 struct UndeleteScratch: Sendable {
@@ -36,15 +37,10 @@ struct UndeleteScratch: Sendable {
 
     /// The lock goes last, so that an interrupted removal is taken up again.
     private static func removeFiles(_ path: String, _ disk: any Disk) {
-        for name in (try? disk.list(path)) ?? [] where name != Self.lockName { Self.removeTree("\(path)/\(name)", disk) }
+        // This succeeds for a symbolic link, which must not be listed.
+        guard (try? disk.remove(path)) == nil else { return }
+        for name in (try? disk.list(path)) ?? [] where name != Self.lockName { try? disk.removeTree("\(path)/\(name)") }
         try? disk.remove("\(path)/\(Self.lockName)")
-        try? disk.remove(path)
-    }
-
-    private static func removeTree(_ path: String, _ disk: any Disk) {
-        if (try? disk.stat(path))??.isDirectory == true {
-            for name in (try? disk.list(path)) ?? [] { Self.removeTree("\(path)/\(name)", disk) }
-        }
         try? disk.remove(path)
     }
 }
