@@ -31,6 +31,10 @@ public struct ClusterPaths: Sendable, Hashable {
     }
     /// Has the spool of a directory store whose backups are encoded. The spool is plaintext, so it stays out of the store.
     package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
+    /// Where earlier versions had a bucket's spool, which is also the default directory store. Nil if the spool has not moved.
+    package let formerSpool: String?
+    /// Has the spool while the store is a bucket, unless a recovery chose another directory. It is outside of every store.
+    package let bucketSpool: String
     /// Whether the store is written through a spool, because its files cannot be appended to.
     package var isMirrored: Bool { self.backups.isInBucket || !self.encoding.isPlain }
 
@@ -72,8 +76,16 @@ public struct ClusterPaths: Sendable, Hashable {
             }
             ?? encryption?.identityFile.map { .file(absolutePath($0, from: base)) }
         let store = spec.backup?.store
-        self.backupDirectory = absolutePath(
-            store?.directory?.path ?? RecoveredStore.spool(of: cluster) ?? "./backups/\(own)", from: base)
+        let defaultStore = absolutePath("./backups/\(own)", from: base)
+        self.bucketSpool = absolutePath("./backups/.spool/\(own)", from: base)
+        if store?.s3 == nil {
+            self.backupDirectory = absolutePath(store?.directory?.path ?? defaultStore, from: base)
+            self.formerSpool = nil
+        } else {
+            let recovered = RecoveredStore.spool(of: cluster)
+            self.backupDirectory = absolutePath(recovered ?? self.bucketSpool, from: base)
+            self.formerSpool = recovered == nil ? defaultStore : nil
+        }
         self.backups =
             store?.s3.map { .s3(S3Location($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)

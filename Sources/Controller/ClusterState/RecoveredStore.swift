@@ -30,7 +30,7 @@ public struct RecoveredStore: Sendable, Hashable {
 
     /// Records that the store in the cluster's spec is the one that it was recovered from.
     /// - Parameter spool: The local directory for the WAL archive, if the store is a bucket. The default directory may be the
-    ///   original cluster's store or spool.
+    ///   original cluster's spool.
     public static func mark(_ cluster: inout EtcdCluster, spool: String) {
         let place = ClusterPaths(cluster).backups
         cluster.metadata.annotations[self.annotation] = self.location(of: place)

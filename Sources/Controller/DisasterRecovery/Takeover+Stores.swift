@@ -157,7 +157,8 @@ extension Takeover {
         lost.originalStore = recorded
         lost.cluster.spec.backup?.store = self.spec(of: found)
         let metadata = lost.cluster.metadata
-        RecoveredStore.mark(&lost.cluster, spool: "./backups/\(metadata.namespace).\(metadata.name).after-\(lost.record.term)")
+        let spool = "./backups/.spool/\(metadata.namespace).\(metadata.name).after-\(lost.record.term)"
+        RecoveredStore.mark(&lost.cluster, spool: spool)
         if (try? EtcdCluster(stored: lost.cluster.storedBytes(), modRevision: 0)) == nil, lost.obstacle == nil {
             lost.obstacle = "spec.backup.store cannot name \(found.label): copy the store to a location with a simpler name"
         }

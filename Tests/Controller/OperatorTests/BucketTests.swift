@@ -36,10 +36,28 @@ struct BucketTests {
         let places = Self.places("orders", namespace: "shop", Self.bucket())
         #expect(places.backups == .s3(S3Location(bucket: "etcd-backups", prefix: "shop/orders")))
         #expect(places.backups.path == "s3://etcd-backups/shop/orders")
-        #expect(places.archives == "s3://etcd-backups/shop/orders/archive" && places.spool == "/srv/backups/orders/archive")
+        #expect(places.archives == "s3://etcd-backups/shop/orders/archive")
+        #expect(places.spool == "/srv/backups/.spool/orders/archive")
         let local = Self.places("orders", nil)
-        #expect(local.backups == .directory("/srv/backups/orders") && local.archives == places.spool)
-        #expect(local.spool == places.spool)
+        #expect(local.backups == .directory("/srv/backups/orders") && local.archives == "/srv/backups/orders/archive")
+        #expect(local.spool == local.archives)
+    }
+
+    @Test("An earlier version's spool is moved, and removed with the data; a store's archive is not", arguments: [false, true])
+    func formerSpool(isStore: Bool) throws {
+        let (places, disk) = (Self.places("orders", Self.bucket()), SimulatedDisk(seed: 1))
+        let former = "/srv/backups/orders"
+        try disk.makeDirectory("\(former)/archive/abc")
+        if isStore { try disk.replace("\(former)/.owners.json", with: [1]) }
+        for _ in 0..<2 { try places.migrateSpool(on: disk) }
+        let moved = try disk.stat("\(places.spool)/abc")
+        #expect((moved == nil) == isStore)
+        // The spool is also removed after a change to a directory store.
+        for paths in [Self.places("orders", nil), places] {
+            try paths.removeSpools(on: disk)
+            let (spool, archive) = (try disk.stat(places.spool), try disk.stat("\(former)/archive/abc"))
+            #expect(spool == nil && (archive != nil) == isStore)
+        }
     }
 
     @Test("Its files start where those of others do")

@@ -235,7 +235,13 @@ struct SentArchiveTests {
         try await clock.endingSleeps(upTo: .seconds(60)) { try await Self.end(isAway: isAway, clock) }
     }
 
-    private static func end(isAway: Bool, _ clock: TestClock) async throws {
+    @Test("The archive of a deleted cluster is flushed")
+    func endingOne() async throws {
+        let clock = TestClock(now: Timestamp(seconds: 1_795_000_000))
+        try await clock.endingSleeps(upTo: .seconds(60)) { try await Self.end(isAway: false, clock, key: "orders") }
+    }
+
+    private static func end(isAway: Bool, _ clock: TestClock, key: String? = nil) async throws {
         let bucket = OneBucket()
         let machine = try Machine(bucket)
         try machine.write(through: 3)
@@ -257,7 +263,11 @@ struct SentArchiveTests {
         try await wait { $0.spool?.position.index == 9 }
         #expect(await archives.observation(of: "orders")?.position.index == 3, "nothing is due while no time passes")
         // As a rule the task was cancelled that ends them.
-        let end = Task { await archives.end(sendingFor: isAway ? .milliseconds(50) : .seconds(600)) }
+        let limit: Duration = isAway ? .milliseconds(50) : .seconds(600)
+        let end = Task<Void, Never> {
+            guard let key else { return await archives.end(sendingFor: limit) }
+            await archives.end(key, sendingFor: limit)
+        }
         end.cancel()
         await end.value
         bucket.isAway(false)
@@ -429,7 +439,7 @@ struct SentArchiveTests {
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
         func find() -> CatalogReader { CatalogReader(Self.places.backupSource([], current: "abc"), disk: everywhere) }
         let (name, segment) = ("abc-0000000000000000", "0000000000000000-0000000000000000.wal")
-        let (there, here) = ("s3://etcd/orders/archive/\(name)", "/srv/backups/orders/archive/\(name)")
+        let (there, here) = ("s3://etcd/orders/archive/\(name)", "/srv/backups/.spool/orders/archive/\(name)")
         _ = try bucket.memory.put("archive/\(name)/\(segment)", [1], if: .absent)
         _ = try bucket.memory.put("archive/def-0000000000000000/\(segment)", [1], if: .absent)
         #expect(find().contents.segments.map(\.directory) == [there], "another cluster's archive is not read")

@@ -131,9 +131,14 @@ public final class LogArchives: Sendable {
         for following in all { await self.stop(following) }
     }
 
+    /// Whether a cluster's WAL is being archived.
+    package func isFollowing(_ key: String) -> Bool { self.state.withLock { $0.followed[key] != nil } }
+
     /// Stops archiving one cluster.
-    package func end(_ key: String) async {
+    /// - Parameter limit: For how long the entries that its backup store lacks may be archived first.
+    package func end(_ key: String, sendingFor limit: Duration = .zero) async {
         guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return }
+        if limit > .zero { await self.sendRest(of: [following], within: limit) }
         await self.stop(following)
     }
 
@@ -141,9 +146,11 @@ public final class LogArchives: Sendable {
         for following in all { for task in following.tasks { task.cancel() } }
         let (clock, tell) = (self.clock, self.tell)
         // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
-        let rests = all.compactMap { following -> Task<Void, Never>? in
-            guard let (sender, task) = following.sending else { return nil }
+        let rests = all.map { following -> Task<Void, Never> in
             let follower = following.follower
+            guard let (sender, task) = following.sending else {
+                return Task { await Platform.within(limit, clock) { await Self.catchUp(follower, clock) } }
+            }
             return Task {
                 await Platform.within(limit, clock) {
                     await task.value
@@ -246,6 +253,14 @@ public final class LogArchives: Sendable {
             for news in report.news { tell(news) }
             // A failed turn may have listed the whole archive.
             try? await clock.sleep(for: .seconds(report.failure == nil ? 1 : 30))
+        }
+    }
+
+    /// The last rounds of an archive in a directory store. They are counted, because a WAL may never reach its commit index.
+    private static func catchUp(_ follower: LogArchiveFollower, _ clock: any WallClock) async {
+        for _ in 0..<64 {
+            let pause = await follower.round(now: clock.now())
+            if pause > .zero { return }
         }
     }
 

@@ -20,7 +20,10 @@ extension LiveExecutor {
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
         do {
-            if action == .forget { await self.archives.end(cluster.storeKey) }
+            if action == .deleteData || action == .forget {
+                // The last writes are only in the members' WAL or in the spool.
+                await self.archives.end(cluster.storeKey, sendingFor: .seconds(10))
+            }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
             var places = ClusterPaths(cluster)
@@ -89,7 +92,7 @@ extension LiveExecutor {
         case .deleteData:
             try await self.discardStagedData(places)
             let disk = self.disk
-            try await blocking { if try disk.stat(places.privateSpool) != nil { try disk.removeTree(places.privateSpool) } }
+            try await blocking { try places.removeSpools(on: disk) }
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
             self.metrics.forget(places.cluster)

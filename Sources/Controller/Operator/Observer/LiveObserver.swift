@@ -139,12 +139,16 @@ extension LiveExecutor {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var unsynchronized: String?
         do { try await self.authorities.synchronize(cluster) } catch { unsynchronized = error.message }
+        let paths = ClusterPaths(cluster)
+        if paths.formerSpool != nil, cluster.spec.backup?.archive != nil, !self.archives.isFollowing(cluster.storeKey) {
+            // If this fails, the archive continues from the bucket, as on a new host.
+            try? await blocking { [disk = self.disk] in try paths.migrateSpool(on: disk) }
+        }
         var observed = await self.observer.observe(cluster)
         if let unsynchronized {
             observed.authorities = nil
             observed.authorityFailure = unsynchronized
         }
-        let paths = ClusterPaths(cluster)
         let place = paths.cluster
         observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
         observed.metrics = self.metrics.look(at: observed.processes, of: place) { self.credentials[$0] }
