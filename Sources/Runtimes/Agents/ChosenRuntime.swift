@@ -155,3 +155,10 @@ public struct ChosenRuntime: Runtime {
         try await self.runtime(of: cluster).fill(member, of: cluster, from: origin, with: directory, report: report)
     }
 }
+
+extension ChosenRuntime: NamespacedRuntime {
+    package func isLostWithNamespace(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> Bool {
+        guard cluster.runtime == .pods, let pods = self.pods as? any NamespacedRuntime else { return false }
+        return try await pods.isLostWithNamespace(cluster)
+    }
+}

@@ -97,9 +97,7 @@ extension LiveExecutor {
         case .forget:
             self.metrics.forget(places.cluster)
             self.archiveListings.forget(places.cluster.uid)
-            try await self.runtime.release(places.cluster)
-            // An unwritable store does not block a deletion: its snapshots can still be restored by name.
-            await self.release(places)
+            try await self.release(places)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
@@ -216,10 +214,16 @@ extension LiveExecutor {
 
     // MARK: Snapshots
 
-    /// Leaves its snapshots to the next cluster of the name, as far as the store lets it.
-    private func release(_ places: ClusterPaths) async {
-        let store = self.store(places.backups)
-        await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
+    /// Leaves a cluster's data and snapshots to the next cluster of its name. A cluster whose data goes with its namespace is
+    /// lost, not deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
+    private func release(_ places: ClusterPaths) async throws {
+        let isLost = try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) ?? false
+        try await self.runtime.release(places.cluster)
+        if !isLost {
+            // An unwritable store does not block a deletion: its snapshots can still be restored by name.
+            let store = self.store(places.backups)
+            await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
+        }
         self.listings.change(places.backups)
         self.listings.forget(places.cluster.uid)
     }
