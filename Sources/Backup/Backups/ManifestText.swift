@@ -56,6 +56,9 @@ extension SnapshotManifest {
             "number": .int(self.number),
         ]
         if !self.labels.uid.isEmpty { object["clusterUID"] = .string(self.labels.uid) }
+        if !self.labels.ancestorClusterIDs.isEmpty {
+            object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
+        }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
@@ -86,6 +89,7 @@ extension SnapshotManifest {
                 isAuthEnabled: reader.object["authEnabled"]?.bool),
             previous: try reader.text("previous"), previousName: try reader.text("previousName"),
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
+        self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

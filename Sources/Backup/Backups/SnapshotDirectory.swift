@@ -241,7 +241,7 @@ package struct SnapshotDirectory: Sendable {
         let bytes = try contents(of: Self.manifest(name))
         var manifest = try SnapshotManifest(decoding: bytes, of: path, uri: self.uri(name))
         if files[Self.owner(name)] != nil {
-            manifest.labels.uid = String(decoding: try contents(of: Self.owner(name)), as: UTF8.self)
+            manifest.labels.mark(as: String(decoding: try contents(of: Self.owner(name)), as: UTF8.self))
         }
         guard manifest.name == name else {
             throw BackupError(.damaged, "\(path): describes \(manifest.name), which does not match its name")

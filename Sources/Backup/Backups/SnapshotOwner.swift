@@ -47,7 +47,7 @@ public struct SnapshotOwner: Sendable, Hashable {
         var listing = all
         listing.snapshots = []
         for var snapshot in all.snapshots {
-            if self.mayTake(snapshot) { snapshot.labels.uid = self.uid }
+            if self.mayTake(snapshot) { snapshot.labels.mark(as: self.uid) }
             if snapshot.labels.uid == self.uid { listing.snapshots.append(snapshot) } else { listing.others.append(snapshot) }
         }
         return listing

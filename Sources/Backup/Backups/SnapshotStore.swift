@@ -98,6 +98,13 @@ public struct SnapshotLabels: Sendable, Hashable {
     public var memberHash: MemberHash?
     /// The etcd release that the member reported, such as `3.5.30`; nil in older manifests.
     public var etcdVersion: String?
+    /// The IDs of the earlier etcd clusters whose data this one continues, hexadecimal and sorted.
+    package var ancestorClusterIDs: [String] = []
+    /// The manifest's own `clusterUID`, if a mark overrides it.
+    private var overriddenUID: String?
+
+    /// The uid of the cluster that took the snapshot, whichever owns it now; empty in older snapshots.
+    package var originUID: String { self.overriddenUID ?? self.uid }
 
     public init(cluster: String, uid: String = "", clusterID: String, member: String, takenAt: Timestamp) {
         self.cluster = cluster
@@ -105,6 +112,13 @@ public struct SnapshotLabels: Sendable, Hashable {
         self.clusterID = clusterID
         self.member = member
         self.takenAt = takenAt
+    }
+
+    /// Changes the owner, and keeps ``originUID``.
+    package mutating func mark(as owner: String) {
+        let origin = self.originUID
+        self.uid = owner
+        self.overriddenUID = origin == owner ? nil : origin
     }
 }
 

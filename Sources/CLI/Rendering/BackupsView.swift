@@ -19,12 +19,22 @@ package enum BackupsView {
             lines += ["", style.paint("Damaged, and not used for restores", .bold)]
             lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
         }
-        if !report.others.isEmpty {
-            lines += ["", style.paint("Not known to belong to this cluster, and never removed", .bold)]
-            lines += report.others.map { "  \($0.takenAt)  \($0.uri)" }
+        let groups = [
+            ("Of a predecessor, and removed only on request", report.others.filter { !$0.keptBy.isEmpty }),
+            ("Not known to belong to this cluster, and never removed", report.others.filter { $0.keptBy.isEmpty }),
+        ]
+        for (title, rows) in groups where !rows.isEmpty {
+            lines += ["", style.paint(title, .bold)]
+            lines += rows.map { "  \($0.takenAt)  \($0.uri)" }
         }
         if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
         return lines
+    }
+
+    /// The preview of a request to remove predecessors' backups.
+    package static func removal(of rows: [BackupRow]) -> [String] {
+        let head = "\(Human.count(rows.count, "snapshot")) will be removed, with the WAL archives. This cannot be undone."
+        return [head] + rows.map { "  \($0.takenAt)  revision \($0.revision)  \($0.uri)" }
     }
 
     private static func snapshots(_ report: BackupReport) -> TextTable {

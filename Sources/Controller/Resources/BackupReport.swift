@@ -34,6 +34,9 @@ public struct BackupReport: Sendable, Hashable {
 
 /// One whole snapshot.
 public struct BackupRow: Sendable, Hashable {
+    /// In ``keptBy``: the snapshot is of an earlier cluster whose data this one does not continue, so retention ignores it.
+    package static let predecessor = "predecessor"
+
     public var name: String
     public var takenAt: Timestamp
     public var revision: Int64

@@ -6,6 +6,8 @@ public struct LastRestore: Sendable, Hashable {
     public var startRevision: Int64
     /// The label of the data that was moved aside, if this restore replaced an unfinished one that had moved it.
     public var movedAsideAs: String?
+    /// The ID of the etcd cluster whose snapshot was restored, hexadecimal; nil if it is not known.
+    package var sourceClusterID: String?
 
     public init(name: String, startRevision: Int64) {
         self.name = name
@@ -20,5 +22,6 @@ extension LastRestore: Fielded {
         list.field("name", &self.name, .text, "The name of the restore. Empty for spec.bootstrap.restore.")
         list.field("startRevision", &self.startRevision, .integer, "The revision from which the cluster continued.")
         list.field("movedAsideAs", &self.movedAsideAs, .text, "The unfinished restore that had moved the old data aside.")
+        list.field("sourceClusterID", &self.sourceClusterID, .text, "The ID of the etcd cluster whose snapshot was restored.")
     }
 }

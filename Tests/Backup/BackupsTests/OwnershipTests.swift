@@ -72,5 +72,6 @@ import Testing
         #expect(try await self.names(Self.owner("bills", "u2", id: "a")) == [])
         #expect(try await self.names(Self.owner("orders", "u3")) == ["orders-1"])
         #expect(try await self.names(Self.owner("orders", "u1", id: "a")) == [])
+        #expect(try await self.store.list().snapshots.map(\.labels.originUID) == ["u1"])
     }
 }

@@ -53,6 +53,24 @@ struct BackupsCommandTests {
         }
     }
 
+    @Test("A predecessor's backups are removed only after a preview and a confirmation")
+    func removal() async throws {
+        var report = Self.report
+        (report.snapshots[0].keptBy, report.snapshots[0].clusterID) = ([BackupRow.predecessor], "aa")
+        let (response, cluster) = (report.json(), Samples.cluster())
+        try await FakeController.run { request in
+            .ok(request.path == Self.path ? response : cluster.json())
+        } _: { controller, address in
+            let (arguments, preview) = (["backups", "orders", "--remove-predecessors"], Recorder())
+            #expect(await preview.run(arguments, at: address) == .unsafe)
+            #expect(preview.out.contains("20261214t") && !preview.out.contains("20261219t"))
+            #expect(await Recorder().run(arguments, at: address, answer: "n") == .unsafe)
+            #expect(!controller.requests.contains { $0.text.contains(BackupRemovalRequest.annotation) })
+            #expect(await Recorder().run(arguments + ["--yes"], at: address) == .done)
+            #expect(controller.requests.last?.text.contains("\(cluster.metadata.uid) aa") == true)
+        }
+    }
+
     @Test("Programs get all of it")
     func documents() async throws {
         let response = Self.report.json()

@@ -374,6 +374,7 @@ struct Maker {
         }
         status.lastRestore = self.maybe { LastRestore(name: $0.text(), startRevision: $0.int()) }
         status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
+        status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
             adoption.members = make.list { make in

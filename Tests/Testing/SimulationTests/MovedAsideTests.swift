@@ -57,7 +57,8 @@ struct MovedAsideTests {
         let first = try await Self.restore("first", RestoreSource(), &runner)
         let snapshot = try #require(first.report?.artifact?.revision)
         let start = try #require(first.report?.startRevision)
-        #expect(await runner.cluster("orders")?.status.lastRestore == LastRestore(name: "first", startRevision: start))
+        let last = await runner.cluster("orders")?.status.lastRestore
+        #expect(last?.name == "first" && last?.startRevision == start && last?.movedAsideAs == nil)
         #expect(await runner.world.machine.write(3) == 3)
         let second = try await Self.restore("second", .undo, &runner)
         #expect(second.phase == .succeeded && second.report?.revision == snapshot + 5, "\(second)")

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import Domain
 internal import NIOHTTP1
 internal import Rendering
 internal import Resources
@@ -10,11 +11,16 @@ struct BackupsCommand: ControllerCommand {
         abstract: "List a cluster's backups and its recovery window.",
         discussion: """
             Lists each snapshot with the retention rules that keep it, the points in time that can be restored and any gaps, \
-            and the commands to restore them. Changes nothing.
+            and the commands to restore them.
+
+            Retention never removes the backups of a predecessor: an earlier cluster of the same name whose data this one does \
+            not have. --remove-predecessors lists them, asks for confirmation unless --yes is given, and has the controller \
+            remove them with their WAL archives. Without that flag, the command changes nothing.
 
             Examples:
               quorate backups orders
               quorate backups orders -o json
+              quorate backups orders --remove-predecessors
             """)
 
     enum Output: String, CaseIterable, ExpressibleByArgument {
@@ -27,15 +33,54 @@ struct BackupsCommand: ControllerCommand {
     @Option(name: [.short, .long], help: ArgumentHelp("json or yaml.", valueName: "format"))
     var output: Output?
 
+    @Flag(name: .long, help: "Remove the backups of earlier clusters of this name.")
+    var removePredecessors = false
+
+    @Flag(name: [.short, .long], help: "With --remove-predecessors: do not ask for confirmation.")
+    var yes = false
+
     @OptionGroup var server: ServerOptions
 
+    func validate() throws {
+        if self.yes, !self.removePredecessors { throw ValidationError("--yes requires --remove-predecessors.") }
+        if self.removePredecessors, self.output != nil { throw ValidationError("--remove-predecessors takes no --output.") }
+    }
+
     func run(in context: Context) async throws {
+        if self.removePredecessors { return try await self.requestRemoval(in: context) }
         let report = try await context.client.backups(of: self.name)
         switch self.output {
         case .json: context.write(String(decoding: report.document.json(isPretty: true), as: UTF8.self))
         case .yaml: context.write(report.yaml())
         case nil: context.print(BackupsView.lines(report, of: self.name, style: context.terminal.style))
         }
+    }
+
+    private func requestRemoval(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        let report = try await context.client.backups(of: self.name)
+        let rows = (report.others + report.snapshots).filter { $0.keptBy == [BackupRow.predecessor] }
+        guard !rows.isEmpty else {
+            for note in report.notes { context.note("note: \(note)\n") }
+            return context.print("\(cluster.reference): no snapshot of a predecessor is listed")
+        }
+        guard report.snapshots.contains(where: { $0.keptBy != [BackupRow.predecessor] }) else {
+            throw CommandError(
+                .unsafe, "nothing was removed: \(self.name) has no snapshot of its own; run:  quorate snapshot \(self.name)")
+        }
+        context.print(BackupsView.removal(of: rows))
+        if !self.yes {
+            guard let ask = context.ask else {
+                throw CommandError(.unsafe, "nothing was removed. There is no terminal for a confirmation: add --yes")
+            }
+            guard ["y", "yes"].contains((ask("Remove? [y/N] ") ?? "").lowercased()) else {
+                throw CommandError(.unsafe, "nothing was removed")
+            }
+        }
+        let text = BackupRemovalRequest.text(for: cluster.metadata, clusterIDs: Set(rows.map(\.clusterID)))
+        _ = try await context.client.patch(
+            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(BackupRemovalRequest.annotation)":"\#(text)"}}}"#)
+        context.print("\(cluster.reference): removal requested; to check it:  quorate backups \(self.name)")
     }
 }
 

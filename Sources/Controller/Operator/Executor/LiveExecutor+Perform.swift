@@ -26,6 +26,7 @@ extension LiveExecutor {
             }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
+            if case .removeSnapshots(let old) = action { try await self.removeRequestedArchives(of: old, cluster) }
             var places = ClusterPaths(cluster)
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
             return try await self.attempt(action, places, progress)
@@ -226,6 +227,28 @@ extension LiveExecutor {
         }
         self.listings.change(places.backups)
         self.listings.forget(places.cluster.uid)
+    }
+
+    /// Removes the WAL archives of predecessors whose last snapshots are about to be removed on request. The archives go first:
+    /// the action is repeated only while a snapshot is left.
+    private func removeRequestedArchives(of removed: [SnapshotManifest], _ cluster: EtcdCluster) async throws {
+        let requested = BackupRemovalRequest.clusterIDs(in: cluster.metadata).intersection(removed.map(\.labels.clusterID))
+        guard !requested.isEmpty else { return }
+        let (places, names) = (ClusterPaths(cluster), Set(removed.map(\.name)))
+        let listing = try await self.store(places.backups).claimed(by: places.snapshotOwner).list()
+        let needed = listing.snapshots.filter { !names.contains($0.name) }.map(\.labels.clusterID)
+        let ids = requested.subtracting(needed + [cluster.status.clusterID ?? ""])
+        try await blocking { [buckets = self.buckets, disk = self.disk] in
+            var root = ArchiveRoot(places.archives, disk: disk)
+            if places.backups.isInBucket {
+                guard let files = try buckets?.files(of: places.backups) else { return }
+                root = ArchiveRoot(of: files, disk: disk)
+            }
+            for location in try root.locations() where ids.contains(String(location.clusterID, radix: 16)) {
+                try root.retire(location)
+            }
+            try root.sweep()
+        }
     }
 
     private func takeSnapshot(

@@ -133,7 +133,7 @@ extension LiveObserver {
             credentials: self.credentials[member.place.clientURL],
             commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) },
             maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster.status) : nil,
+            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil,
             writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
         return await self.archives.state(of: cluster.storeKey, following: source)
@@ -247,9 +247,11 @@ extension LiveObserver {
 
 extension KeptSnapshots {
     /// Nil where there are none, or one of them cannot be read: it may be the oldest.
-    fileprivate init?(_ observed: ObservedCluster, _ status: EtcdClusterStatus) {
-        let results = status.backup.verification?.results(for: []) ?? VerificationResults()
-        let usable = BackupCatalog(StoreContents(snapshots: observed.snapshots?.snapshots ?? []), results).usableSnapshots
+    /// A predecessor's snapshots are left out, so that its archives are not pruned.
+    fileprivate init?(_ observed: ObservedCluster, _ cluster: EtcdCluster) {
+        let results = cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
+        let own = SnapshotLineage(cluster, cluster.status, observed.snapshots).own
+        let usable = BackupCatalog(StoreContents(snapshots: own), results).usableSnapshots
         guard observed.snapshots?.damaged.isEmpty == true, let since = usable.map(\.labels.takenAt).min() else { return nil }
         var oldest: [UInt64: UInt64] = [:]
         for snapshot in usable {

@@ -10,6 +10,11 @@ extension Conditions {
         }
     }
 
+    /// Present while the backup store has snapshots that retention leaves alone, because they are an earlier cluster's.
+    func predecessorBackups() -> Condition? {
+        self.builder.predecessorNotice.map { self.make(DecisionBuilder.predecessorCondition, .true, "NotSuperseded", $0) }
+    }
+
     /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
     func backupVerified() -> Condition? {
         guard let known = self.status.backup.verification else { return nil }

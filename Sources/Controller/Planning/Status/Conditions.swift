@@ -28,7 +28,7 @@ struct Conditions {
         ]
             + [
                 self.backupVerified(), self.updateAdvised(), self.synced(), self.removedData(), self.membersShareNode(),
-                self.storageAdvised(), self.backupStoreLimited(), self.adopting(),
+                self.storageAdvised(), self.backupStoreLimited(), self.predecessorBackups(), self.adopting(),
             ].compactMap(\.self)
             + self.restarts() + self.troubles()
     }

@@ -11,6 +11,7 @@ extension DecisionBuilder {
     mutating func decision(_ turn: RuleResult) -> Decision {
         self.reportArchive()
         self.reportSnapshots()
+        self.reportPredecessors()
         self.blockFailures()
         if turn.action == nil { self.forgetSeenSuccesses() }
         // Snapshots with another cluster's mark do not concern this one.

@@ -53,8 +53,10 @@ package enum BackupAccount {
     }
 
     /// The catalog without the copies that only the controller's host has.
-    private static func stored(_ builder: DecisionBuilder) -> BackupCatalog {
+    /// - Parameter isForRetention: Whether to leave out the snapshots that retention does not apply to.
+    private static func stored(_ builder: DecisionBuilder, isForRetention: Bool = false) -> BackupCatalog {
         var observed = builder.input.observed
+        if isForRetention { observed.snapshots?.snapshots = builder.lineage.own }
         if builder.spec.backup?.store.isInBucket == true {
             observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
         }
@@ -70,7 +72,7 @@ package enum BackupAccount {
             return
         }
         let retention = spec.retention
-        let verdicts = self.stored(builder).verdicts(of: retention)
+        let verdicts = self.stored(builder, isForRetention: true).verdicts(of: retention)
         let runs = builder.snapshotRuns
         report.nextRun = runs?.next
         var ends = [Timestamp?](repeating: nil, count: verdicts.count)
@@ -82,7 +84,8 @@ package enum BackupAccount {
         let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.clusterID, at: runs?.next ?? builder.now)
         var later = builder.input
         later.observed.snapshots?.snapshots.append(next)
-        let kept = Set(self.stored(DecisionBuilder(later)).verdicts(of: retention).filter(\.isKept).map(\.snapshot.uri))
+        let laterVerdicts = self.stored(DecisionBuilder(later), isForRetention: true).verdicts(of: retention)
+        let kept = Set(laterVerdicts.filter(\.isKept).map(\.snapshot.uri))
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
             row.keptBy = verdict.reasons.map(\.field)
@@ -92,6 +95,16 @@ package enum BackupAccount {
             if verdict.reasons == [.recoveryWindow], !row.isRemovedNext { row.keptUntil = nil }
             return row
         }
+        let (judged, predecessors) = (Set(verdicts.map(\.snapshot.uri)), Set(builder.lineage.predecessors.map(\.uri)))
+        func labelled(_ row: BackupRow) -> BackupRow {
+            var row = row
+            if predecessors.contains(row.uri) { row.keptBy = [BackupRow.predecessor] }
+            return row
+        }
+        let inherited = snapshots.filter { !judged.contains($0.uri) }.map { labelled(BackupRow($0)) }
+        report.snapshots.insert(contentsOf: inherited, at: 0)
+        report.others = report.others.map(labelled)
+        if let notice = builder.predecessorNotice { report.notes.append(notice) }
     }
 
     /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.

@@ -122,9 +122,11 @@ extension DecisionBuilder {
     }
 
     func snapshotLabels(member: String) -> SnapshotLabels {
-        SnapshotLabels(
+        var labels = SnapshotLabels(
             cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
             takenAt: self.now)
+        labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
+        return labels
     }
 
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
@@ -219,8 +221,15 @@ extension DecisionBuilder {
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
-        let verdicts = self.catalog.verdicts(of: backup.retention)
-        let old = self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot))
+        let lineage = self.lineage
+        var observed = self.input.observed
+        let isAllOwn = lineage.own.count == observed.snapshots?.snapshots.count
+        observed.snapshots?.snapshots = lineage.own
+        let verdicts = (isAllOwn ? self.catalog : BackupCatalog(observed, self.status)).verdicts(of: backup.retention)
+        // Predecessors' snapshots go only on request, and only once the cluster has one of its own.
+        let ids: Set<String> = verdicts.isEmpty ? [] : BackupRemovalRequest.clusterIDs(in: self.cluster.metadata)
+        let requested = self.removable(lineage.predecessors.filter { ids.contains($0.labels.clusterID) })
+        let old = requested.isEmpty ? self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot)) : requested
         // Only the archive shows which snapshots a recovery window begins with.
         if !old.isEmpty, let failure = self.input.observed.archives.failure {
             self.block(
@@ -231,8 +240,10 @@ extension DecisionBuilder {
         let damaged = [self.status, self.input.cluster.status].map { $0.backup.verification?.damagedSegmentPaths ?? [] }
         guard self.input.observed.archives.isCurrent, damaged[0] == damaged[1] else { return nil }
         guard !old.isEmpty, !self.input.observed.isBackupStoreHeld else { return nil }
-        return self.act(
-            .removeSnapshots(old), why: "The retention policy keeps \(verdicts.count - old.count) other snapshots.",
-            yielding: true)
+        let why =
+            requested.isEmpty
+            ? "The retention policy keeps \(verdicts.count - old.count) other snapshots."
+            : "The removal of a predecessor's backups was requested."
+        return self.act(.removeSnapshots(old), why: why, yielding: true)
     }
 }

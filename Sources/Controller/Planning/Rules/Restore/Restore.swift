@@ -341,6 +341,7 @@ extension DecisionBuilder {
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
+        if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.status.lastRestore?.sourceClusterID = source }
         // What is written from here on is in no backup yet: the next snapshot is due at once.
         self.status.backup.recoveryWindow = nil
         self.status.backup.lastScheduledTime = nil

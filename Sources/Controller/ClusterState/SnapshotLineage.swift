@@ -1,0 +1,61 @@
+package import Backups
+package import Resources
+
+/// Sorts the snapshots in a cluster's store by whether the cluster's data supersedes them. Retention removes no others.
+///
+/// Snapshots are connected by the uid of the cluster that took them, by their etcd cluster ID, and by the ancestors that their
+/// manifests name. For example, `orders` with uid A and cluster ID 1 is deleted and created again with uid B. If B resumes on
+/// the retained data, its ID is 1 too. If B is restored from A's snapshot, its status and later manifests name 1. If B starts
+/// empty, nothing connects the two, and A is a predecessor.
+package struct SnapshotLineage: Sendable {
+    /// The snapshots that retention applies to, oldest first.
+    package let own: [SnapshotManifest]
+    /// The snapshots of earlier clusters of this name that were deleted, or that `spec.backup.supersedes` names. Only a
+    /// `BackupRemovalRequest` removes them. Empty while the cluster has no ID, because its data is not known yet.
+    package let predecessors: [SnapshotManifest]
+    /// What the next manifest records, so that the lineage stays connected when retention removes the snapshots in between.
+    package let ancestorClusterIDs: [String]
+
+    /// - Parameter status: The cluster's status, which may be newer than the one in `cluster`.
+    package init(_ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ listing: SnapshotListing?) {
+        let snapshots = listing?.snapshots ?? []
+        let source = status.lastRestore?.sourceClusterID ?? ""
+        var links = Links(uids: [cluster.metadata.uid], clusterIDs: [status.clusterID ?? "", source])
+        links.connect(snapshots)
+        self.own = snapshots.filter { links.contains($0) }
+        let ids = Set(self.own.map(\.labels.clusterID) + [source])
+        self.ancestorClusterIDs = ids.subtracting(["", status.clusterID ?? ""]).sorted()
+        guard let backup = cluster.spec.backup, status.clusterID != nil else {
+            self.predecessors = []
+            return
+        }
+        let superseded = (listing?.others ?? []).filter { $0.labels.uid == backup.supersedes }
+        self.predecessors = (superseded + snapshots).filter { !links.contains($0) }
+    }
+}
+
+/// The uids and etcd cluster IDs of a lineage. An empty one is unknown, and connects nothing.
+private struct Links {
+    var uids: Set<String>
+    var clusterIDs: Set<String>
+
+    func contains(_ snapshot: SnapshotManifest) -> Bool {
+        let labels = snapshot.labels
+        // A store's listing marks what it attributes to the cluster, so a snapshot without any mark was not inherited.
+        return labels.uid.isEmpty || !labels.originUID.isEmpty && self.uids.contains(labels.originUID)
+            || !labels.clusterID.isEmpty && self.clusterIDs.contains(labels.clusterID)
+    }
+
+    /// Adds what the connected snapshots name, until that connects no more.
+    mutating func connect(_ snapshots: [SnapshotManifest]) {
+        var count = 0
+        while count < self.uids.count + self.clusterIDs.count {
+            count = self.uids.count + self.clusterIDs.count
+            for snapshot in snapshots.reversed() where self.contains(snapshot) {
+                self.uids.insert(snapshot.labels.originUID)
+                self.clusterIDs.insert(snapshot.labels.clusterID)
+                self.clusterIDs.formUnion(snapshot.labels.ancestorClusterIDs)
+            }
+        }
+    }
+}

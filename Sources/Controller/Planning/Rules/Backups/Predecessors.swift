@@ -1,0 +1,23 @@
+internal import Backups
+internal import ClusterState
+internal import Resources
+
+extension DecisionBuilder {
+    static let predecessorCondition = "PredecessorBackups"
+
+    var lineage: SnapshotLineage { SnapshotLineage(self.cluster, self.status, self.input.observed.snapshots) }
+
+    /// Why retention leaves some snapshots alone, as a sentence without its full stop; nil if there are none.
+    var predecessorNotice: String? {
+        let count = self.lineage.predecessors.count
+        guard count > 0 else { return nil }
+        return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(self.name), whose data this cluster "
+            + "does not have. If that data is not needed, run: quorate backups \(self.name) --remove-predecessors"
+    }
+
+    /// Warns once that the backup store has a predecessor's snapshots.
+    mutating func reportPredecessors() {
+        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.predecessorCondition }
+        if !isKnown, let notice = self.predecessorNotice { self.event(Self.predecessorCondition, notice, .warning) }
+    }
+}
