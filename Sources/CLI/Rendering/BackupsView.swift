@@ -97,6 +97,9 @@ package enum BackupsView {
     /// What would be left if the controller's machine were gone.
     private static func places(_ report: BackupReport) -> [String] {
         guard let stored = report.stored, !report.stretches.isEmpty else { return [] }
+        if report.damaged.contains(where: { $0.name == DamagedSnapshot.archiveName }) {
+            return ["The WAL archive in the bucket is damaged, so the bucket alone may not restore all of it."]
+        }
         guard let unsent = report.unsent else { return ["All of it is in the bucket."] }
         let age = Human.age(.seconds(unsent.seconds))
         let rest =

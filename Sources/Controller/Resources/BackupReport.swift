@@ -84,6 +84,9 @@ public struct UnsentLog: Sendable, Hashable {
 
 /// A snapshot that failed its check.
 public struct DamagedSnapshot: Sendable, Hashable {
+    /// The name under which damage in the store's WAL archive is listed.
+    package static let archiveName = "archive"
+
     public var name: String
     public var reason: String
 

@@ -123,6 +123,9 @@ struct BackupsCommandTests {
         func told() -> String { BackupsView.lines(report, of: "orders").joined(separator: "\n") }
         report.stored = report.window
         #expect(told().contains("\nAll of it is in the bucket.\n"))
+        report.damaged = [DamagedSnapshot(name: DamagedSnapshot.archiveName, reason: "piece 1 is missing")]
+        #expect(!told().contains("All of it is in the bucket") && told().contains("in the bucket is damaged"))
+        report.damaged = []
         report.stored?.latest = Self.time("20T08:48:20")
         report.unsent = UnsentLog(revisions: 12, seconds: 41)
         #expect(

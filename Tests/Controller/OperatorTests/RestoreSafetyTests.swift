@@ -196,5 +196,12 @@ struct RestoreSafetyTests {
         // A snapshot beyond the damage makes up for it.
         input.observed.snapshots?.snapshots[1].contents.raftIndex = index + 4
         #expect(!decide(input).status.conditions.contains { $0.reason == "ArchiveDamaged" })
+        // But not for the pieces that are uploaded to the same segment afterwards.
+        let end = LogPosition(index: index + 7, term: 1)
+        var archive = ArchiveObservation(base: LogPosition(index: 0, term: 1), position: end, clusterID: id, openedAt: play.now)
+        archive.completeUntil = play.now
+        archive.spool = SpooledLog(clusterID: id, position: end, completeUntil: play.now)
+        input.observed.archive = archive
+        #expect(decide(input).status.conditions.first { $0.type == "BackupReady" }?.reason == "ArchiveDamaged")
     }
 }

@@ -49,7 +49,7 @@ package enum BackupAccount {
             report.damaged.append(DamagedSnapshot(name: snapshot.name, reason: reason))
         }
         let gaps = self.stored(builder).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
-        report.damaged += gaps.map { DamagedSnapshot(name: "archive", reason: $0.message) }
+        report.damaged += gaps.map { DamagedSnapshot(name: DamagedSnapshot.archiveName, reason: $0.message) }
     }
 
     /// The catalog without the copies that only the controller's host has.

@@ -11,9 +11,17 @@ extension BackupCatalog {
         if let archive = observed.archive, archive.clusterID == status.clusterID {
             // With a bucket, the observation is of what the bucket has.
             let isInBucket = archive.spool != nil && observed.snapshots?.snapshots.last?.uri.hasPrefix("file:") != true
-            let own = segments.filter {
-                $0.clusterID == archive.clusterID && (!isInBucket || SnapshotLocation.isInBucket($0.directory))
+            func isOwn(_ segment: SegmentSummary) -> Bool {
+                segment.clusterID == archive.clusterID && (!isInBucket || SnapshotLocation.isInBucket(segment.directory))
             }
+            // Pieces that were uploaded after a damaged one since the listing cannot be read either.
+            if !includesSpool, archive.spool != nil,
+                let open = segments.filter(isOwn).max(by: { ($0.after, $0.name) < ($1.after, $1.name) }),
+                open.after >= archive.base.index, let lost = open.damage?.lostThrough, let place = segments.firstIndex(of: open)
+            {
+                segments[place].damage?.lostThrough = max(lost, archive.position.index)
+            }
+            let own = segments.filter(isOwn)
             segments += archive.summary(after: own).map { [$0] } ?? []
         }
         if includesSpool, let spool = observed.archive?.spool, spool.clusterID == status.clusterID {
