@@ -77,13 +77,14 @@ public struct ClusterPaths: Sendable, Hashable {
             ?? encryption?.identityFile.map { .file(absolutePath($0, from: base)) }
         let store = spec.backup?.store
         let defaultStore = absolutePath("./backups/\(own)", from: base)
-        self.bucketSpool = absolutePath("./backups/.spool/\(own)", from: base)
+        let bucketSpool = absolutePath("./backups/.spool/\(own)", from: base)
+        self.bucketSpool = bucketSpool
         if store?.s3 == nil {
             self.backupDirectory = absolutePath(store?.directory?.path ?? defaultStore, from: base)
             self.formerSpool = nil
         } else {
             let recovered = RecoveredStore.spool(of: cluster)
-            self.backupDirectory = absolutePath(recovered ?? self.bucketSpool, from: base)
+            self.backupDirectory = absolutePath(recovered ?? bucketSpool, from: base)
             self.formerSpool = recovered == nil ? defaultStore : nil
         }
         self.backups =

@@ -3,6 +3,7 @@ import Domain
 import Platform
 import Recovery
 import Resources
+import Runtimes
 import Synchronization
 import TestSupport
 import Testing
