@@ -158,7 +158,13 @@ struct AgedStoreTests {
             mark = try mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
         }
         #expect(try store.bucket.memory.list(AgedStore.folder).first?.name.hasSuffix("000000001f.wal") == true)
-        #expect(mark?.index == 30 && requests <= 2 * 41 + 30 + 15)
+        #expect(mark?.index == 30 && requests <= 41 + 30 + 17)
+
+        let restarted = try store.restartAndUpload().mirror
+        let again = try store.bucket.cost {
+            mark = try restarted.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
+        }
+        #expect(again <= 12, "with nothing to remove, the first page is enough")
     }
 
     /// Snapshots that end in every other segment.

@@ -2,25 +2,43 @@ import Backups
 import FakeBackupStore
 import Platform
 import Recovery
+import Synchronization
 import TestSupport
 import Testing
 import WALArchive
 
 /// Buckets as earlier versions left them: see `Tests/Project/EndToEndTests/Stored`.
 @Suite struct StoredBucketTests {
-    @Test func theLogInPiecesIsRestoredToItsEnd() throws {
-        let disk = RealDisk()
-        let directory = try TemporaryDirectory()
+    private func load(_ name: String, in directory: TemporaryDirectory) throws -> MemoryBucket {
         let sample =
             "\(#filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(separator: "/"))"
-            + "/Project/EndToEndTests/Stored/f25a5e0.bucket.tgz"
+            + "/Project/EndToEndTests/Stored/\(name).bucket.tgz"
         let unpacked = try Command.runAndWait("/usr/bin/tar", ["-xzf", sample, "-C", directory.path])
         #expect(unpacked.status == 0, "\(unpacked.text)")
-        let stored = DirectoryFiles(path: "\(directory.path)/bucket", disk: disk)
+        let stored = DirectoryFiles(path: "\(directory.path)/bucket", disk: RealDisk())
         let bucket = MemoryBucket()
         for file in try stored.list("") {
             try bucket.memory.put(file.name, try stored.read(file.name, at: 0, count: Int(file.size)), if: .absent)
         }
+        return bucket
+    }
+
+    @Test("A bucket with a snapshot index and a closing piece is verified and restored to its end")
+    func indexAndClosingPiece() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("365ad4a", in: directory)
+        #expect(try bucket.memory.stat(".index.json") != nil)
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://backups", disk: reader))
+        #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        let report = try Restore.run(RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out"), disk: reader)
+        #expect(report.revision == 4021 && report.index == 4024 && report.hashKV == 535_712_679, "\(report)")
+    }
+
+    @Test func theLogInPiecesIsRestoredToItsEnd() throws {
+        let disk = RealDisk()
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("f25a5e0", in: directory)
         let names = try bucket.memory.list("archive/").map(\.name)
         #expect(names.count { $0.contains(".wal.open/") } == 13 && names.count { $0.hasSuffix(".wal") } == 1, "\(names)")
 
@@ -28,6 +46,74 @@ import WALArchive
         let request = RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out")
         let report = try Restore.run(request, disk: reader)
         #expect(report.revision == 59 && report.index == 62 && report.hashKV == 1_507_482_071, "\(report)")
+    }
+
+    @Test("One refused request never lowers the recovery point, and is never called damage", arguments: [true, false])
+    func oneRefusal(hasArchive: Bool) throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("f25a5e0", in: directory)
+        if !hasArchive { try bucket.memory.remove(try bucket.memory.list("archive/").map(\.name)) }
+        func reader() -> BackupDisk {
+            BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        }
+        func restore() throws(RecoveryError) -> Int64 {
+            // As the controller does for a restore without a target.
+            var source = try BackupSource(store: "s3://backups", disk: reader())
+            source?.skipsDamagedSnapshots = true
+            var request = RestoreRequest(from: [], to: "\(directory.path)/out")
+            request.backups = source
+            return try Restore.resolve(request, disk: reader()).revision
+        }
+        func verify() throws(RecoveryError) -> Int64 {
+            guard let source = try BackupSource(store: "s3://backups", disk: reader()) else { return 0 }
+            let result = try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader())
+            #expect(result.problems == [])
+            return result.ends.values.first?.revision ?? 0
+        }
+        for work in [restore, verify] {
+            _ = bucket.memory.takeCalls()
+            let expected = try work()
+            let requests = bucket.memory.takeCalls().values.reduce(0, +)
+            #expect(expected > 1 && requests > 2)
+            for refused in 1...requests {
+                let count = Atomic(0)
+                bucket.memory.fail { _, _ in count.add(1, ordering: .relaxed).newValue == refused ? .refusal(.denied) : nil }
+                switch Result(catching: { () throws(RecoveryError) in try work() }) {
+                case .success(let revision): #expect(revision == expected, "request \(refused)")
+                case .failure(let error):
+                    #expect(error.code == .disk && error.what.contains("was refused"), "request \(refused): \(error)")
+                }
+            }
+            bucket.memory.fail(nil)
+        }
+    }
+
+    @Test("A store is found although the object that has its prefix as a name may not be read")
+    func prefixPolicy() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = MemoryBucket()
+        try bucket.memory.put("default/c/a.snapshot", [1], if: .absent)
+        bucket.memory.fail { _, name in name.hasPrefix("default/c/") ? nil : .refusal(.denied) }
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: directory.path)
+        #expect(try BackupSource.isStore("s3://backups/default/c", disk: reader))
+        #expect(throws: RecoveryError.self) { try BackupSource.isStore("s3://backups/default/other", disk: reader) }
+    }
+
+    @Test("A directory of another tool's snapshots is verified, and its newest one restored")
+    func cronSnapshots() throws {
+        let directory = try TemporaryDirectory()
+        let stored = try self.load("f25a5e0", in: directory).memory
+        let cron = DirectoryFiles(path: "\(directory.path)/cron", disk: RealDisk())
+        let snapshots = try stored.list("").filter { $0.name.hasSuffix(".snapshot") }
+        for (file, name) in zip(snapshots, ["etcd-monday.db", "etcd-snapshot-node1.example-1797724800"]) {
+            try cron.put(name, try stored.read(file.name, at: 0, count: Int(file.size)), if: .absent)
+        }
+        try cron.put("etcd-monday.db.sha256", [1], if: .absent)
+        let source = try #require(try BackupSource(store: "\(directory.path)/cron", disk: RealDisk()))
+        let result = try StoreVerification(source, scratch: "\(directory.path)/replay", disk: RealDisk())
+        #expect(result.problems == [] && source.snapshots.count == 2)
+        let request = RestoreRequest(from: ["\(directory.path)/cron"], to: "\(directory.path)/out")
+        #expect(try Restore.resolve(request, disk: RealDisk()).revision == source.snapshots.map(\.contents.reached).max())
     }
 }
 

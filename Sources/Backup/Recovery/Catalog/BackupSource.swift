@@ -51,6 +51,7 @@ public struct BackupSource: Sendable, Hashable {
             if !present.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
         }
         self.snapshots = self.snapshots.oldestFirst
+        if files.isEmpty { unlabelled = names.filter(Self.isForeignSnapshot).map { "\(path)/\($0)" } }
         if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
     }
 
@@ -64,8 +65,22 @@ public struct BackupSource: Sendable, Hashable {
             guard try disk.stat(path)?.isDirectory == true else { return nil }
             let names = try disk.list(path)
             if names.contains(where: { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }) { return nil }
-            return names.contains("archive") || !SnapshotManifest.files(among: names).isEmpty ? names : nil
+            if names.contains("archive") || !SnapshotManifest.files(among: names).isEmpty { return names }
+            // A member's `snap` directory, and the directory of kine's table.
+            if names.contains("db") || names.contains("state.db") { return nil }
+            return names.contains(where: Self.isForeignSnapshot) ? names : nil
         }
+    }
+
+    /// Whether a file is named as cron jobs and distributions name their snapshots, such as `etcd-20261220.db.gz`, or
+    /// `etcd-snapshot-node1-1797724800.zip` of K3s and RKE2.
+    private static func isForeignSnapshot(_ name: String) -> Bool {
+        var stem = name
+        for suffix in [".age", ".zst", ".gz", ".zip"] where stem.hasSuffix(suffix) { stem.removeLast(suffix.count) }
+        if stem.hasPrefix(".") || stem.hasSuffix(".snap.db") { return false }
+        let isOfK3s =
+            (stem.hasPrefix("etcd-snapshot-") || stem.hasPrefix("on-demand-")) && stem.suffix(10).allSatisfy(\.isNumber)
+        return isOfK3s || stem.hasSuffix(".db") || stem.hasSuffix(".snapshot")
     }
 
     /// The names of the clusters that have snapshots here, sorted: several in a store that is shared.

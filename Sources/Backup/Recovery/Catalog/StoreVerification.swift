@@ -40,7 +40,8 @@ public struct StoreVerification: Sendable {
         self.catalog = reader.catalog
         self.problems =
             source.notes + reader.results.damagedSnapshots.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
-        for snapshot in source.snapshots {
+        // Snapshots of other tools never had a manifest.
+        for snapshot in source.snapshots where snapshot.hasManifest || snapshot.uri.hasSuffix(".snapshot") {
             // The source may have only a copy of the manifest, from the store's index.
             let path = try snapshot.path
             let stored = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(path, disk: disk) }

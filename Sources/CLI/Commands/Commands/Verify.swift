@@ -12,7 +12,8 @@ struct VerifyCommand: ParsableCommand {
             Reads etcd's files without a running etcd, and changes nothing. Takes a snapshot, a member/snap/db file, a data \
             directory or a directory of *.wal files. Do not verify the directory of a running member.
 
-            For a backup store, it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored.
+            For a backup store, it reads every snapshot, replays the WAL archive in TMPDIR, and shows what can be restored. \
+            A directory of other tools' snapshots, such as *.db or *.db.gz, counts as a store.
 
             Without --identity, only the stored bytes of the encrypted files in a store are checked.
 
