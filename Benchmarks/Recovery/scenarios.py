@@ -85,10 +85,14 @@ def aged(environment: Environment, segments: int, snapshots: int) -> AgedResults
 
     environment.stop()
     environment.start()
-    backups = environment.measure_request("restart, backups", "backups", CLUSTER)
-    with environment.measure_controller("until the store is idle"):
+    # The controller lists the archive too when it starts, and the bucket cannot tell whose requests are whose.
+    environment.measure_request("restart and backups together", "backups", CLUSTER)
+    environment.stop()
+    environment.start()
+    with environment.measure_controller("restart, until the store is idle"):
+        environment.lag()
         wait_until_idle(environment)
-    environment.measure_request("backups again", "backups", CLUSTER)
+    backups = environment.measure_request("first backups after a restart", "backups", CLUSTER)
     environment.measure_request("preview of the newest snapshot", "restore", CLUSTER, expected=3)
     archiver, _ = measure_archiver(environment, keys=1000)
 

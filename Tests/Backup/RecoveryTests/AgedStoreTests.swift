@@ -149,6 +149,21 @@ struct AgedStoreTests {
         #expect(try store.restartAndUpload().sent?.position.index == UInt64(segments + 1))
     }
 
+    @Test("A listing in concurrent pages has every name once, however the files are spread", arguments: UInt64(0)..<50)
+    func concurrentPages(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let bucket = PagedBucket()
+        var sequence = seed == 0 ? UInt64.max - 5000 : UInt64.random(in: 0...1000, using: &random)
+        for _ in 0..<Int.random(in: 1...150, using: &random) {
+            sequence += Int.random(in: 0..<20, using: &random) == 0 ? UInt64.random(in: 2...30, using: &random) : 1
+            let count = Int.random(in: 0..<30, using: &random) == 0 ? 70 : Int.random(in: 1...4, using: &random)
+            let segment = AgedStore.folder + "\(SegmentName(sequence: sequence, index: 1))"
+            for piece in 0..<count { try bucket.memory.put("\(segment).open/\(piece)", [], if: .absent) }
+        }
+        for name in [".hidden", "0.tmp", "start.json"] { try bucket.memory.put(AgedStore.folder + name, [], if: .absent) }
+        #expect(try ArchivePages(AgedStore.folder, of: bucket)?.list() == bucket.memory.list(AgedStore.folder))
+    }
+
     @Test("Retention costs listings, and one request for each segment that it removes")
     func retention() throws {
         let store = try AgedStore(segments: Self.segments)

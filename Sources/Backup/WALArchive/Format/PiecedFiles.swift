@@ -60,7 +60,7 @@ public final class PiecedFiles: BackupFiles {
         let wide = Self.wide(prefix)
         var attempt = 1
         while true {
-            let files = try self.files.list(wide)
+            let files = try ArchivePages(wide, of: self.files)?.list() ?? self.files.list(wide)
             if let made = try self.made(of: files, below: prefix, isLast: attempt == Self.attempts) {
                 return Self.sorted(made, among: files.filter { $0.name.utf8.starts(with: prefix.utf8) })
             }
@@ -281,7 +281,10 @@ extension PiecedFiles: BulkOperations {
 
     /// Lists pieces, but not the files that they make up. No piece is read.
     package func bulkList(_ prefix: String, after name: String, firstPageOnly: Bool) throws(BackupError) -> ListingPage {
-        try self.files.list(prefix, after: name, firstPageOnly: firstPageOnly)
+        guard name.isEmpty, !firstPageOnly, let pages = ArchivePages(prefix, of: self.files) else {
+            return try self.files.list(prefix, after: name, firstPageOnly: firstPageOnly)
+        }
+        return ListingPage(files: try pages.list(), isLast: true)
     }
 }
 
