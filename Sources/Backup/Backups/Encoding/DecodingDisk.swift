@@ -49,7 +49,8 @@ public struct DecodingDisk: Disk {
         return copy
     }
 
-    /// - Throws: `ENOKEY` if no identity opens the file, and `EBADMSG` if it is damaged.
+    /// - Throws: `ENOKEY` if no identity opens the file, `EBADMSG` if it is damaged, and `ENOTSUP` if it needs another
+    ///   program to unpack it.
     public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let file = try self.disk.open(path, mode)
         guard mode == .read else { return file }
@@ -99,7 +100,8 @@ public struct DecodingDisk: Disk {
     }
 
     private func error(_ error: CodecError, _ path: String) -> DiskError {
-        error.code == .damaged
+        if error.isUnsupported { return DiskError(operation: "decode", path: path, code: ENOTSUP, reason: error.message) }
+        return error.code == .damaged
             ? DiskError(operation: "decode", path: path, code: EBADMSG, reason: error.message)
             : DiskError(operation: "decrypt", path: path, code: ENOKEY, reason: "\(error.message); \(self.keyring.remedy)")
     }

@@ -56,6 +56,7 @@ public struct RecoverySource: Sendable, Hashable {
     }
 
     private static func file(_ path: String, _ info: FileInfo, _ disk: any Disk) throws(RecoveryError) -> RecoverySource {
+        try self.refuseWrapped(path, disk)
         // A file is what is in it: people call their snapshots what they like. A name counts where the content says nothing.
         if try !self.holdsDatabase(path, disk) {
             try self.refuseSQLite(path, disk)
@@ -81,6 +82,25 @@ public struct RecoverySource: Sendable, Hashable {
                 "the file is truncated; a database is a multiple of 512 bytes, and a snapshot adds a hash of 32 bytes")
         }
         return RecoverySource(path: path, kind: .database, database: Self.bare(path, info))
+    }
+
+    /// Names an archive or compression format that is not read here, so that an intact file is not reported as damaged.
+    /// It precedes the search for a meta page, which may find one inside a tar archive.
+    private static func refuseWrapped(_ path: String, _ disk: any Disk) throws(RecoveryError) {
+        let head = try RecoveryError.onDisk { () throws(DiskError) -> [UInt8] in
+            let file = try disk.open(path, .read)
+            defer { try? file.close() }
+            return try file.read(at: 0, count: 512)
+        }
+        let formats: [(offset: Int, magic: [UInt8], name: String, command: String)] = [
+            (257, Array("ustar".utf8), "a tar archive", "tar -xf"),
+            (0, [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "compressed with xz", "xz -dk"),
+            (0, Array("BZh".utf8), "compressed with bzip2", "bzip2 -dk"),
+            (0, [0x04, 0x22, 0x4D, 0x18], "compressed with lz4", "lz4 -d"),
+        ]
+        guard let format = formats.first(where: { head.dropFirst($0.offset).starts(with: $0.magic) }) else { return }
+        throw RecoveryError(
+            .refused, path, "this file is \(format.name); unpack it, and give the snapshot in it: \(format.command) \(path)")
     }
 
     /// kine's table is no file of etcd's. A restore makes one of it.
