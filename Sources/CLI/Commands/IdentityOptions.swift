@@ -12,7 +12,7 @@ internal import WALArchive
 struct IdentityOptions: ParsableArguments {
     @Option(
         name: .long,
-        help: ArgumentHelp("A file with age private keys, for encrypted backups. Can be repeated.", valueName: "file"),
+        help: ArgumentHelp("A file or pipe with age private keys, for encrypted backups. Can be repeated.", valueName: "file"),
         completion: .file())
     var identity: [String] = []
 
@@ -20,19 +20,25 @@ struct IdentityOptions: ParsableArguments {
     /// their content. Downloads and decoded files are kept in `TMPDIR`, or in `/var/tmp` because `/tmp` may be memory.
     func backupDisk() throws(CommandError) -> any Disk {
         let (disk, scratch) = (RealDisk(), ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
-        let identities: [AgeIdentity]
-        do {
-            identities = try self.identity.map { path throws(CodecError) in try AgeIdentity.all(inFile: path, on: disk) }
-                .flatMap(\.self)
-        } catch {
-            throw CommandError(.failed, "--identity: \(error)")
-        }
+        let identities = try self.identity.map { path throws(CommandError) in try Self.identities(at: path) }.flatMap(\.self)
         let stores = BackupDisk(disk, stores: BackupStoreCache.shared, scratch: scratch, keeps: nil)
         let meter = DecodingMeter()
         return DecodingDisk(
             PiecedDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
             scratch: scratch
         ) { meter.show($0, done: $1, total: $2) }
+    }
+
+    /// Reads sequentially, so that the path may be a pipe, or `-` for standard input.
+    private static func identities(at path: String) throws(CommandError) -> [AgeIdentity] {
+        guard !AgeIdentity.appears(in: path) else {
+            throw CommandError(.failed, "--identity: a private key was given instead of the path of an identity file")
+        }
+        do {
+            return try AgeIdentity.all(in: try InputFile.read(path), from: path)
+        } catch {
+            throw CommandError(.failed, "--identity: \(error)")
+        }
     }
 }
 

@@ -12,10 +12,14 @@ extension ObjectStore {
 extension ObjectReader {
     /// Refuses a new cluster whose data or snapshots would be in another cluster's directories, or that adopts another one's
     /// members. Clusters that already share a directory go on: all of their files are marked as their own.
+    /// Also refuses what `IdentityCheck` does.
     package func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
         guard let new = new as? EtcdCluster else { return }
         // What relative paths of a cluster start at that no controller has seen yet.
         let here = ClusterPaths.canonical(".")
+        if let refusal = try await IdentityCheck.refusal(of: new, was: old as? EtcdCluster, base: here) {
+            throw AdmissionError.invalid(SpecErrors(errors: [SpecError(refusal.field, refusal.message)]))
+        }
         let places = ClusterPaths(new, base: here)
         let before = (old as? EtcdCluster).map { ClusterPaths($0, base: here) }
         let (isWhere, adoptsSame) = before.map { (places.isWhere($0), places.adoptsSame(as: $0)) } ?? (false, false)

@@ -1,3 +1,4 @@
+internal import Codecs
 internal import YAML
 
 /// Reads one document: its position, and the errors so far. After a bad field, reading goes on.
@@ -55,13 +56,14 @@ struct Reading {
 }
 
 extension Node {
-    /// The value as an error quotes it: as it was written, and not too long.
+    /// The value as an error quotes it: as it was written, and not too long. A private key is never quoted.
     var shown: String {
         switch self.value {
         case .null: return self.source.flatMap { $0.isEmpty ? nil : $0 } ?? "nothing"
         case .sequence: return "a list"
         case .mapping: return "a mapping"
         case .string(let text):
+            if AgeIdentity.appears(in: text) { return "a private key" }
             return text.unicodeScalars.count > 80
                 ? quoted(String(String.UnicodeScalarView(text.unicodeScalars.prefix(80)))) + "…" : quoted(text)
         case .bool, .int, .float:

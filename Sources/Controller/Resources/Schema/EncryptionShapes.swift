@@ -8,19 +8,24 @@ extension BackupEncryptionSpec: Fielded {
     package static var blank: BackupEncryptionSpec { BackupEncryptionSpec(recipients: []) }
 
     package mutating func fields(_ list: inout Fields) {
+        let isPlaintext = self.recipients.isEmpty
         list.field(
             "recipients", &self.recipients, .list(of: .ageRecipient),
-            "The age public keys to encrypt new backups for. Existing backups keep their recipients.", .required)
+            "The age public keys to encrypt new backups for. Existing backups keep their recipients.",
+            isOmitted: isPlaintext)
         list.field(
-            "identityFile", &self.identityFile, .path,
+            "identityFile", &self.identityFile, .identityPath,
             "A file on the controller's host with age private keys. Only restores and verification need it.")
         list.field(
             "identitySecret", &self.identitySecret, .object,
             "On Kubernetes, instead of a file: a Secret in the cluster's namespace.")
+        // An identity alone opens existing backups, after encryption was turned off or to restore another cluster's.
+        let onlyDecrypts = self.recipients.isEmpty && (self.identityFile != nil || self.identitySecret != nil)
         list.rule(
             "recipients",
-            message: (1...Self.maxRecipients).contains(self.recipients.count)
+            message: onlyDecrypts || (1...Self.maxRecipients).contains(self.recipients.count)
                 ? nil : "give 1 to \(Self.maxRecipients) public keys; age-keygen makes one")
+        list.warning("recipients", message: onlyDecrypts ? "none are given, so new backups are not encrypted" : nil)
         list.rule(
             "identityFile", "identitySecret",
             message: self.identityFile != nil && self.identitySecret != nil ? "give either identityFile or identitySecret" : nil
@@ -37,7 +42,27 @@ extension IdentitySecretSpec: Fielded {
     }
 }
 
+extension BackupEncryptionSpec {
+    /// Why a private key is refused in a field that says where identities are.
+    package static let pastedKeyRefusal =
+        "this is a private key, and the spec is copied into the backup store: put the key in a file or a Secret, and name that"
+}
+
 extension Format where Value == String {
+    /// A path. A private key is refused only in a user's file, because a stored object that has one must still open.
+    fileprivate static var identityPath: Format {
+        let plain = Format.path(expandsHome: false)
+        return Format(
+            schema: plain.schema(false),
+            read: { node, reading in
+                guard reading.origin == .file, AgeIdentity.appears(in: node.string ?? "") else {
+                    return plain.read(node, &reading)
+                }
+                reading.fail(node.mark, BackupEncryptionSpec.pastedKeyRefusal)
+                return nil
+            }, write: plain.write)
+    }
+
     /// A refusal does not quote the value, which may be a private key pasted by mistake.
     fileprivate static var ageRecipient: Format {
         Format(schema: ["type": "string", "pattern": "^age1[02-9ac-hj-np-z]{58}$"]) { node, reading in
