@@ -124,6 +124,12 @@ extension Alert {
             "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",
             advice: "Take another snapshot, and check the backup store's disk.", part: "BackupVerified"),
+        // Longer than a day, so that a daily verification has had another attempt.
+        Alert(
+            "EtcdBackupUnverified", Self.holds("BackupVerified", "unknown"), minutes: 25 * 60, .warning,
+            "Backups could not be verified for over a day, so it is unknown whether they can be restored.",
+            advice: "Fix the cause that the condition names: the identity, the backup store or free space.",
+            part: "BackupVerified"),
         // A newer one may be good again before Prometheus asks. The disk is no better for that.
         Alert(
             "EtcdOldBackupDamaged",

@@ -187,3 +187,14 @@ tests:
         summary: "shop/SlowLog: WAL fsync takes 1.019s on x."
         description: "Start a controller: it reports which member is the cause, and the fix."
         runbook_url: "docs/troubles.md#slowlog"
+# Verification stays Unknown for over a day, or succeeds at the next attempt.
+- interval: 1m
+  input_series:
+  - {series: "quorate_leader{instance='a'}", values: "1+0x1510"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupUnverified',type='BackupVerified',status='unknown'}", values: "1+0x1510"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='fine',type='BackupVerified',status='unknown'}", values: "1+0x1450 0+0x60"}
+  promql_expr_test:
+  - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
+    eval_time: 1505m
+    exp_samples:
+    - {labels: "{alertname='EtcdBackupUnverified',namespace='shop',cluster='BackupUnverified'}", value: 1}
