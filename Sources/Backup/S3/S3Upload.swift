@@ -147,8 +147,14 @@ final class S3Upload: ObservableUpload {
         request.query = [("uploadId", state.id ?? "")]
         request.headers = [("content-type", "application/xml")] + self.support.headers(.absent)
         request.isLong = true
-        let response = try self.client.call(request, accepting: ["PreconditionFailed"]) { tries throws(BackupError) in
+        let codes: Set<String> = ["PreconditionFailed", "ConditionalRequestConflict"]
+        let response = try self.client.call(request, accepting: codes) { tries throws(BackupError) in
             try self.files.find(self.name, parts.map(\.content), tries: tries)
+        }
+        // After this error S3 requires a new upload. The parts are no longer in memory, so the caller starts again.
+        guard response.code != "ConditionalRequestConflict" else {
+            throw BackupError(
+                .unavailable, "\(self.client.uri(self.key)): \(request.action): a concurrent request interfered; try again")
         }
         guard response.code.isEmpty else { throw self.conflict }
         return try self.files.file(self.name, parts.reduce(0) { $0 + Int64($1.content.size) }, response)

@@ -14,6 +14,8 @@ private final class Cloud: S3Transport {
         var calls: [String] = []
         var issued = 0
         var isDown = false
+        /// The error code of the next response of STS.
+        var stsError: String?
     }
 
     let store = StrictStore()
@@ -48,6 +50,10 @@ private final class Cloud: S3Transport {
             return state.isDown
         }
         if isDown { throw S3TransportError("Connection refused") }
+        if let code = self.state.withLock({ $0.stsError.take() }) {
+            let body = "<ErrorResponse><Error><Code>\(code)</Code></Error></ErrorResponse>"
+            return S3HTTPResponse(status: 400, headers: [:], body: Array(body.utf8))
+        }
         let roles = "http://metadata.test/latest/meta-data/iam/security-credentials/"
         let hasSession = headers["x-aws-ec2-metadata-token"] == "session"
         let text: String? =
@@ -184,6 +190,29 @@ private final class Cloud: S3Transport {
         #expect(self.failure(files)?.code == .unavailable)
         self.cloud.state.withLock { $0.isDown = false }
         #expect(self.failure(files) == nil)
+    }
+
+    @Test(arguments: ["IDPCommunicationError", "RequestTimeout", "ThrottlingException"])
+    func retriesSTS(code: String) throws {
+        try self.cloud.write("jwt+one", to: "/home/token")
+        self.cloud.state.withLock { $0.stsError = code }
+        #expect(self.failure(try self.cloud.files(Self.webIdentity)) == nil)
+        #expect(self.cloud.calls.count == 2)
+    }
+
+    @Test func readsTheSettingsOfAProfile() throws {
+        let profile = "[profile minio]\nregion = GRA\nca_bundle = /ca.pem\nendpoint_url = https://all.test\nservices = own\n"
+        try self.cloud.write(profile + "[services own]\ns3 =\n  endpoint_url = https://s3.test\n", to: "/home/.aws/config")
+        let files = LocalFiles(environment: ["HOME": "/home", "AWS_PROFILE": "minio"], disk: self.cloud.disk)
+        let place = S3Location(bucket: "bucket")
+        let settings = try ProfileSettings(of: place, files: files)
+        #expect(settings.region == "GRA" && settings.caBundle == "/ca.pem")
+        #expect(try S3Address(of: place, region: "GRA", environment: [:], profile: settings).host == "s3.test")
+        #expect(settings.endpoint(of: "sts", environment: [:])?.url == "https://all.test")
+        #expect(settings.endpoint(of: "s3", environment: ["AWS_ENDPOINT_URL": "https://env.test"])?.url == "https://env.test")
+
+        try self.cloud.write("[profile minio", to: "/home/.aws/config")
+        #expect(throws: BackupError.self) { try ProfileSettings(of: place, files: files) }
     }
 
     @Test func assumesAChainOfRoles() throws {

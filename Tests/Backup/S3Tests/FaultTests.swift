@@ -85,7 +85,7 @@ import Testing
         arguments: [
             .cutRequest, .lostAnswer, .status(503, "SlowDown"), .status(500, "InternalError"), .lie(500, "InternalError"),
             .lie(502, "BadGateway"), .status(403, "SignatureDoesNotMatch"), .status(400, "ExpiredToken"),
-            .status(400, "RequestTimeout"), .status(409, "ConditionalRequestConflict"),
+            .status(400, "RequestTimeout"), .status(429, "TooManyRequests"),
         ] as [StrictStore.Fault])
     func passing(fault: StrictStore.Fault) throws {
         #expect(try self.run(nil, at: 0) == [])
@@ -111,6 +111,24 @@ import Testing
             #expect(errors.count <= 1 && errors.allSatisfy { $0.code == code }, "\(fault) at request \(number)")
             #expect(errors.allSatisfy { $0.message.hasPrefix("s3://bucket") && !$0.message.contains("\n") })
         }
+    }
+
+    @Test("A 409 is retried, except that completing an upload needs a new upload")
+    func conflictingRequest() throws {
+        #expect(try self.run(nil, at: 0) == [])
+        let count = self.store.state.withLock { $0.count }
+        let errors = try (0..<count).flatMap { try self.run(.status(409, "ConditionalRequestConflict"), at: $0) }
+        #expect(errors.map(\.code) == [.unavailable])
+        #expect(errors.first?.message.contains("completing an upload") == true)
+    }
+
+    @Test func waitsASecondAfterTooManyRequests() throws {
+        let waits = Waits()
+        let files = try self.store.files(waits: waits)
+        self.store.change { $0.faults = [0: .status(429, "TooManyRequests"), 1: .status(429, "SlowDown")] }
+        try files.put("a", [1], if: .absent)
+        let all = waits.all.withLock { $0 }
+        #expect(all.count == 2 && all.allSatisfy { $0 >= .seconds(1) })
     }
 
     @Test("A refusal names the rights that are needed, each once")

@@ -17,6 +17,9 @@ import Testing
     @Test func addresses() throws {
         #expect(try self.address("") == "https://bucket.s3.eu-west-1.amazonaws.com/a%20b")
         #expect(try self.address("", region: "cn-north-1") == "https://bucket.s3.cn-north-1.amazonaws.com.cn/a%20b")
+        #expect(try self.address("", region: "eusc-de-east-1") == "https://bucket.s3.eusc-de-east-1.amazonaws.eu/a%20b")
+        #expect(try self.address("", region: "us-isob-east-1") == "https://bucket.s3.us-isob-east-1.sc2s.sgov.gov/a%20b")
+        #expect(isRegion("GRA"))
         #expect(try self.address("", bucket: "b.c") == "https://s3.eu-west-1.amazonaws.com/b.c/a%20b")
         #expect(try self.address("", .path) == "https://s3.eu-west-1.amazonaws.com/bucket/a%20b")
         #expect(try self.address("https://Store.example:443/") == "https://store.example/bucket/a%20b")

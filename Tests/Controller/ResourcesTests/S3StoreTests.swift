@@ -39,8 +39,8 @@ struct S3StoreTests {
                     + #"between its parts"#
             ),
             (
-                "s3: {bucket: etcd, region: EU}",
-                #"47: spec.backup.store.s3.region: "EU": must be a region such as eu-central-1"#
+                "s3: {bucket: etcd, region: E_U}",
+                #"47: spec.backup.store.s3.region: "E_U": must be a region such as eu-central-1"#
             ),
             (
                 "s3: {bucket: etcd, addressing: path}",

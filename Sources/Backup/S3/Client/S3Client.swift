@@ -28,20 +28,19 @@ final class S3Client: Sendable {
         clock: any WallClock, limits: S3Limits, readSecret: S3Files.ReadSecret? = nil,
         pause: @escaping @Sendable (Duration) -> Void
     ) throws(BackupError) {
-        let named = [place.region, environment["AWS_REGION"] ?? "", environment["AWS_DEFAULT_REGION"] ?? ""].first {
-            !$0.isEmpty
-        }
-        let region = named ?? "us-east-1"
+        let profile = try ProfileSettings(of: place, files: LocalFiles(environment: environment, disk: disk))
+        let files = LocalFiles(environment: environment, disk: disk, profile: profile)
+        let configured = files.variable("AWS_REGION") ?? files.variable("AWS_DEFAULT_REGION") ?? profile.region
+        let region = place.region.isEmpty ? configured ?? "us-east-1" : place.region
         guard isRegion(region) else {
             throw BackupError(.refused, "\(place.uri): the region is not a name such as eu-central-1: \(region.prefix(40))")
         }
-        let address = try S3Address(of: place, region: region, environment: environment)
+        let address = try S3Address(of: place, region: region, environment: environment, profile: profile)
         self.place = place
         self.clock = clock
         self.limits = limits
         self.pause = pause
-        self.identity = S3Identity(
-            place, files: LocalFiles(environment: environment, disk: disk), transport: connection, readSecret: readSecret)
+        self.identity = S3Identity(place, files: files, transport: connection, readSecret: readSecret)
         self.environment = environment
         self.connection = connection
         var random = SystemRandomNumberGenerator()
@@ -62,8 +61,16 @@ final class S3Client: Sendable {
         let hashes = request.hashes ?? BodyHashes(request.body ?? [])
         var attempts = Attempts(most: request.tries)
         while true {
+            let credentials: Credentials
+            do throws(BackupError) { credentials = try self.credentials() } catch {
+                guard error.code == .unavailable else { throw error }
+                let wait = self.state.withLock { attempts.wait(isDoubtful: false, asked: nil, random: &$0.random) }
+                guard let wait else { throw error }
+                self.pause(wait)
+                continue
+            }
             let (error, isDoubtful, asked): (BackupError, Bool, String?)
-            switch try self.send(request, hashes) {
+            switch try self.send(request, hashes, credentials) {
             case .failure(let problem):
                 (error, isDoubtful, asked) = (self.error(request, problem), true, nil)
             case .success(let response):
@@ -80,7 +87,9 @@ final class S3Client: Sendable {
                 case .report(let code): throw self.error(request, response, code)
                 case .again(let doubtful):
                     (error, isDoubtful) = (self.error(request, response, .unavailable), doubtful)
-                    asked = response.headers["retry-after"]
+                    // R2 and GCS allow one write a second to a key, and respond to more with 429.
+                    let seconds = response.headers["retry-after"].flatMap { Int($0) } ?? 0
+                    asked = String(max(seconds, response.status == 429 ? 1 : 0))
                 }
             }
             let wait = self.state.withLock { attempts.wait(isDoubtful: isDoubtful, asked: asked, random: &$0.random) }
@@ -122,8 +131,9 @@ final class S3Client: Sendable {
     }
 
     /// Signs and sends it once.
-    private func send(_ request: S3Request, _ hashes: BodyHashes) throws(BackupError) -> Result<S3Response, S3TransportError> {
-        let credentials = try self.credentials()
+    private func send(
+        _ request: S3Request, _ hashes: BodyHashes, _ credentials: Credentials
+    ) throws(BackupError) -> Result<S3Response, S3TransportError> {
         let authorities = try self.identity.authorities()
         let (address, region, offset, pace) = self.state.withLock { ($0.address, $0.region, $0.offset, $0.pace) }
         let (path, query) = (address.path(request.key), PercentEncoding.query(request.query))

@@ -16,7 +16,7 @@ struct CredentialChain {
     let services: CredentialServices
 
     private var files: LocalFiles { self.services.files }
-    private var profileName: String { self.files.variable("AWS_PROFILE") ?? "default" }
+    private var profileName: String { self.files.profileName }
 
     /// The Secret or file that the spec names, and otherwise the identity of this process.
     func resolve() throws -> Found {
@@ -29,17 +29,14 @@ struct CredentialChain {
         }
         guard let file = self.place.credentialsFile else { return try self.ambient() }
         let path = try self.files.expanded(file)
-        let profiles = try self.profiles(in: [path])
+        let profiles = try self.files.profiles(in: [path])
         return (try naming(path) { try self.credentials(of: self.profileName, in: profiles, isTrusted: false) }, path)
     }
 
     private func ambient() throws -> Found {
         if let credentials = try Credentials(environment: self.files.environment) { return (credentials, "AWS_ACCESS_KEY_ID") }
-        let paths = try [("AWS_CONFIG_FILE", "config"), ("AWS_SHARED_CREDENTIALS_FILE", "credentials")].compactMap {
-            let home = self.files.variable("HOME")
-            return try (self.files.variable($0.0) ?? (home == nil ? nil : "~/.aws/\($0.1)")).map(self.files.expanded)
-        }.filter(self.files.exists)
-        let profiles = try self.profiles(in: paths)
+        let paths = try self.files.profilePaths()
+        let profiles = try self.files.profiles(in: paths)
         // A default profile that only sets a region does not hide the sources below.
         let sources = ["aws_access_key_id", "aws_secret_access_key", "role_arn", "credential_process"] + Self.ssoSettings
         if self.files.variable("AWS_PROFILE") != nil || sources.contains(where: { profiles.all["default"]?[$0] != nil }) {
@@ -61,15 +58,6 @@ struct CredentialChain {
         throw CredentialsError(
             "no credentials\(missing): set credentialsFile in the spec, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the "
                 + "environment; for an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false")
-    }
-
-    private func profiles(in paths: [String]) throws -> Profiles {
-        var profiles = Profiles()
-        for path in paths {
-            let text = try self.files.text(path)
-            try naming(path) { try profiles.add(text) }
-        }
-        return profiles
     }
 
     private static let ssoSettings = ["sso_session", "sso_start_url"]
@@ -142,6 +130,26 @@ private func naming<Value>(_ source: String, _ body: () throws -> Value) throws 
 struct LocalFiles: Sendable {
     let environment: [String: String]
     let disk: any Disk
+    var profile = ProfileSettings()
+
+    var profileName: String { self.variable("AWS_PROFILE") ?? "default" }
+
+    /// The shared config and credentials files that exist.
+    func profilePaths() throws -> [String] {
+        try [("AWS_CONFIG_FILE", "config"), ("AWS_SHARED_CREDENTIALS_FILE", "credentials")].compactMap {
+            let home = self.variable("HOME")
+            return try (self.variable($0.0) ?? (home == nil ? nil : "~/.aws/\($0.1)")).map(self.expanded)
+        }.filter(self.exists)
+    }
+
+    func profiles(in paths: [String]) throws -> Profiles {
+        var profiles = Profiles()
+        for path in paths {
+            let text = try self.text(path)
+            try naming(path) { try profiles.add(text) }
+        }
+        return profiles
+    }
 
     /// Nil if the variable is missing or empty.
     func variable(_ name: String) -> String? { self.environment[name].flatMap { $0.isEmpty ? nil : $0 } }

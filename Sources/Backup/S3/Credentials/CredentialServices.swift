@@ -13,6 +13,12 @@ struct Role {
 /// The services that issue temporary credentials: STS, the agents of ECS and EKS Pod Identity, and EC2 instance metadata.
 struct CredentialServices {
     private static let timeout = Duration.seconds(10)
+    /// Errors of STS that come with status 400, but may pass.
+    private static let transientCodes: Set<String> = [
+        "IDPCommunicationError", "RequestTimeout", "RequestTimeoutException", "PriorRequestNotComplete", "Throttling",
+        "ThrottlingException", "ThrottledException", "RequestThrottled", "RequestThrottledException", "RequestLimitExceeded",
+        "TooManyRequestsException",
+    ]
 
     let files: LocalFiles
     let transport: any S3Transport
@@ -38,8 +44,8 @@ struct CredentialServices {
     private func callSTS(
         _ action: String, _ role: Role, token: String?, signedBy source: Credentials?
     ) throws(CredentialsError) -> Credentials {
-        let domain = self.region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com"
-        let endpoint = self.files.variable("AWS_ENDPOINT_URL_STS") ?? self.files.variable("AWS_ENDPOINT_URL")
+        let domain = S3Address.domain(of: self.region)
+        let endpoint = self.files.profile.endpoint(of: "sts", environment: self.files.environment)?.url
         guard let url = S3Address.parse(endpoint ?? "https://sts.\(self.region).\(domain)"),
             url.scheme == "https" || S3Address.isLoopback(url.name)
         else { throw CredentialsError("the STS endpoint must be an https URL: set AWS_ENDPOINT_URL_STS") }
@@ -66,7 +72,8 @@ struct CredentialServices {
             let error = document?.all("Error").first ?? document
             var text = "\(error?["Code"] ?? "") \(error?["Message"] ?? "")"
             for secret in [token, source?.token].compactMap(\.self) where !secret.isEmpty { text.replace(secret, with: "…") }
-            let isTransient = response.status >= 500 || response.status == 429 || error?["Code"] == "Throttling"
+            let code = error?["Code"] ?? ""
+            let isTransient = response.status >= 500 || response.status == 429 || Self.transientCodes.contains(code)
             throw CredentialsError("\(service): \(response.status) \(S3Response.line(text, 400))", isTransient: isTransient)
         }
         let fields = document?.all("\(action)Result").first?.all("Credentials").first

@@ -95,10 +95,11 @@ final class S3Identity: Sendable {
         }
     }
 
-    /// The contents of `caFile`, or else of `AWS_CA_BUNDLE`. The file is read again when it has changed.
+    /// The contents of `caFile`, `AWS_CA_BUNDLE` or the profile's `ca_bundle`. The file is read again when it has changed.
     /// - Parameter forSTS: Ignores `caFile`, since a spec must not decide who receives the controller's identity token.
     func authorities(forSTS: Bool = false) throws(BackupError) -> [UInt8]? {
-        guard let file = (forSTS ? nil : self.place.caFile) ?? self.files.variable("AWS_CA_BUNDLE") else { return nil }
+        let bundle = self.files.variable("AWS_CA_BUNDLE") ?? self.files.profile.caBundle
+        guard let file = (forSTS ? nil : self.place.caFile) ?? bundle else { return nil }
         do throws(CredentialsError) {
             let path = try self.files.expanded(file)
             let info = forSTS ? nil : try? self.files.disk.stat(path)

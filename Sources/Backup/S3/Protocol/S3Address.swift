@@ -12,16 +12,29 @@ struct S3Address: Sendable, Hashable {
     /// Whether it follows from the region, and changes with it.
     var isDerived: Bool
 
+    /// The domains of AWS's partitions, by the prefix of their regions.
+    private static let partitions: [(prefix: String, domain: String)] = [
+        ("cn-", "amazonaws.com.cn"), ("eusc-de-", "amazonaws.eu"), ("us-iso-", "c2s.ic.gov"), ("us-isob-", "sc2s.sgov.gov"),
+        ("eu-isoe-", "cloud.adc-e.uk"), ("us-isof-", "csp.hci.ic.gov"),
+    ]
+    private static let defaultDomain = "amazonaws.com"
+
+    /// The domain of AWS's endpoints in a region.
+    static func domain(of region: String) -> String {
+        Self.partitions.first { region.lowercased().hasPrefix($0.prefix) }?.domain ?? Self.defaultDomain
+    }
+
     /// - Parameter region: A name that ``isRegion(_:)`` accepts.
-    init(of place: S3Location, region: String, environment: [String: String]) throws(BackupError) {
+    init(
+        of place: S3Location, region: String, environment: [String: String], profile: ProfileSettings = ProfileSettings()
+    ) throws(BackupError) {
         try Self.check(place)
-        let variable = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].first { environment[$0]?.isEmpty == false }
+        let configured = profile.endpoint(of: "s3", environment: environment)
         let isNamed = !place.endpoint.isEmpty
-        let domain = region.hasPrefix("cn-") ? "amazonaws.com.cn" : "amazonaws.com"
-        let endpoint = isNamed ? place.endpoint : variable.flatMap { environment[$0] } ?? "https://s3.\(region).\(domain)"
-        self.isDerived = !isNamed && variable == nil
+        let endpoint = isNamed ? place.endpoint : configured?.url ?? "https://s3.\(region).\(Self.domain(of: region))"
+        self.isDerived = !isNamed && configured == nil
         guard let parsed = Self.parse(endpoint) else {
-            let source = isNamed ? "the endpoint" : variable ?? "the endpoint"
+            let source = isNamed ? "the endpoint" : configured?.source ?? "the endpoint"
             throw BackupError(
                 .refused,
                 "\(place.uri): \(source) is \"\(Self.printable(endpoint))\"; expected one such as https://s3.example.com:9000")
@@ -31,11 +44,11 @@ struct S3Address: Sendable, Hashable {
         if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
             throw BackupError(
                 .refused,
-                "\(place.uri): \(variable ?? "") is \(endpoint), which is not encrypted; use https, or set the "
+                "\(place.uri): \(configured?.source ?? "") is \(endpoint), which is not encrypted; use https, or set the "
                     + "endpoint in the spec"
             )
         }
-        let isAWS = parsed.name.hasSuffix(".amazonaws.com") || parsed.name.hasSuffix(".amazonaws.com.cn")
+        let isAWS = ([Self.defaultDomain] + Self.partitions.map { $0.domain }).contains { parsed.name.hasSuffix(".\($0)") }
         if place.addressing == nil, parsed.name.hasPrefix("\(place.bucket).s3") {
             throw BackupError(
                 .refused,

@@ -89,11 +89,13 @@ func unquoted(_ tag: String) -> String {
     return String(Substring(bytes))
 }
 
-/// Whether a text can be a region's name. It becomes part of a host's name.
+private func isUpperCase(_ byte: UInt8) -> Bool { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte) }
+
+/// Whether a text can be a region's name. It becomes part of a host's name, and is signed in the case that it was given in.
 func isRegion(_ text: String) -> Bool {
     !text.isEmpty && text.utf8.count <= 32 && text.first != "-"
         && text.utf8.allSatisfy { byte in
             (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-                || byte == UInt8(ascii: "-")
+                || isUpperCase(byte) || byte == UInt8(ascii: "-")
         }
 }

@@ -80,8 +80,8 @@ extension Format where Value == String {
     }
 
     fileprivate static var region: Format {
-        .text(schema: ["pattern": "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$", "maxLength": 63]) { text in
-            isLabel(text, isLowercase: true) ? nil : "must be a region such as eu-central-1"
+        .text(schema: ["pattern": "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$", "maxLength": 63]) { text in
+            isLabel(text, isLowercase: false) ? nil : "must be a region such as eu-central-1"
         }
     }
 
