@@ -46,6 +46,13 @@ struct ElectionTests {
         }
     }
 
+    @Test("The only voter leads without waiting for an election timeout, and one of three waits")
+    func onlyVoter() throws {
+        let (one, three) = (try CoreCluster(1), try CoreCluster(3))
+        #expect(try one.run(upTo: .milliseconds(500)) { one.leader != nil })
+        #expect(try !three.run(upTo: .milliseconds(500)) { three.leader != nil })
+    }
+
     @Test("Connections that break while the leader leads on change nothing")
     func broken() throws {
         let cluster = try CoreCluster(3)

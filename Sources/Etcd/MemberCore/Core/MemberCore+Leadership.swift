@@ -67,7 +67,14 @@ extension MemberCore {
             until: self.uptime + self.configuration.electionTimeout)
     }
 
+    /// Whether no other member can lead, so that waiting for an election timeout would only delay a start or a restore. An
+    /// uncommitted entry might add a voter.
+    private var isOnlyVoter: Bool {
+        self.raft.committed == self.raft.lastIndex && self.raft.confState.voters.elementsEqual([self.identity.memberID])
+    }
+
     mutating func campaignIfDue() {
+        if self.leader == 0, self.raft.role == .follower, self.isOnlyVoter { self.raft.campaign() }
         guard var succession = self.succession else { return }
         guard self.leader == 0, self.raft.term == succession.term, self.uptime < succession.until else {
             self.succession = nil
