@@ -130,11 +130,13 @@ spec:
 
   # Starts the cluster from existing data. restore is read only at creation.
   bootstrap:
+    mode: Auto                       # without restore, or once it has run: retained data, else the latest backup, else empty
     restore:
       # One snapshot, or a whole backup store with its WAL archive, by path or URI (file:///, s3://). Default: the store above.
       from: ./backups/orders/orders-20261122t230000z.snapshot
       target: {latest: true}         # or revision: 41 | time: 2026-11-22T23:04:05Z | beforeDelete: /orders/2
       allowDamagedLog: true          # restore up to damage in the WAL archive; by default such a restore is refused
+      requestID: "1"                 # a restore runs once; change this to run it again
     # adopt:                         # instead of restore; adopt.yaml and adopt-on-kubernetes.yaml have its other fields
     #   endpoints: [https://10.0.0.5:2379]
     #   clusterID: "cdf818194e3a8c32"

@@ -11,6 +11,7 @@ spec:
     peerSecret: {name: orders-peer}
   auth:                              # enables etcd's authentication
     rootPasswordSecret: {name: orders-root, key: password}   # in the same namespace
+  bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty
   backup:
     store:
       s3:

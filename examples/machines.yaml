@@ -8,6 +8,7 @@ spec:
   runtime:
     hosts: {}                        # any joined host; names: [a, b, c] selects some
   tls: {}                            # required with hosts; the controller issues the certificates
+  bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty
   backup:
     store:
       directory: {path: ./backups/spread}

@@ -14,6 +14,7 @@ spec:
       dataDirectory: ./data/orders
   storage:
     quota: 2Gi
+  bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty
   backup:
     store:
       directory: {path: ./backups/orders}

@@ -5,6 +5,7 @@ metadata:
   name: payments
 spec:
   replicas: 3
+  bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty
   backup:
     store:
       # Only bucket is required.

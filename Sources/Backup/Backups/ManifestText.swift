@@ -56,6 +56,9 @@ extension SnapshotManifest {
             "number": .int(self.number),
         ]
         if !self.labels.uid.isEmpty { object["clusterUID"] = .string(self.labels.uid) }
+        if !self.labels.completedRestores.isEmpty {
+            object["completedRestores"] = .sequence(self.labels.completedRestores.map { .string($0) })
+        }
         if !self.labels.ancestorClusterIDs.isEmpty {
             object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
         }
@@ -90,6 +93,7 @@ extension SnapshotManifest {
             previous: try reader.text("previous"), previousName: try reader.text("previousName"),
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
         self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
+        self.labels.completedRestores = reader.object["completedRestores"]?.sequence?.compactMap(\.string) ?? []
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

@@ -100,6 +100,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     public var etcdVersion: String?
     /// The IDs of the earlier etcd clusters whose data this one continues, hexadecimal and sorted.
     package var ancestorClusterIDs: [String] = []
+    /// The fingerprints of the restore requests that the data has been through, oldest first.
+    package var completedRestores: [String] = []
     /// The manifest's own `clusterUID`, if a mark overrides it.
     private var overriddenUID: String?
 

@@ -60,6 +60,7 @@ public struct ClusterPaths: Sendable, Hashable {
         self.cluster.uid = cluster.metadata.uid
         self.cluster.clusterID = cluster.status.clusterID
         self.cluster.token = cluster.status.token
+        if !cluster.status.completedRestores.isEmpty { self.cluster.completedRestores = cluster.status.completedRestores }
         self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
@@ -126,9 +127,10 @@ extension SnapshotOwner {
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
         guard let backup = spec.backup else { return }
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
+        // With a bootstrap mode, the conflict tells which cluster was lost.
         let hasChosenData =
-            spec.bootstrap?.restore != nil || spec.bootstrap?.adopt != nil || status.operation?.type == .restore
-            || status.lastRestore != nil
+            spec.bootstrap?.restore != nil && spec.bootstrap?.mode == nil || spec.bootstrap?.adopt != nil
+            || status.operation?.type == .restore || status.lastRestore != nil
         self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
         // A cluster that is still waiting to be created takes nothing from another.
         self.claimsStore = status.token != nil || status.clusterID != nil

@@ -32,7 +32,7 @@ public struct Job: Sendable, Hashable {
     private var target: String {
         switch self.action {
         case .removeSnapshots(let manifests): Action.names(of: manifests)
-        case .resolveTarget(let question) where question.asker.isEmpty: "spec.bootstrap.restore"
+        case .resolveTarget(let question) where question.asker.isEmpty: "spec.bootstrap"
         default: self.action.id.subjects.first ?? ""
         }
     }

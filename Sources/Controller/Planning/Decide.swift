@@ -5,6 +5,7 @@ public func decide(_ input: DecisionInput) -> Decision {
     builder.recordMetrics()
     builder.followTroubles()
     builder.measureArchive()
+    builder.followRestoreHistory()
     builder.completeGrownRestores()
     builder.expireRequests()
     builder.superviseJobs()

@@ -114,6 +114,8 @@ package struct Restoration: Hashable {
     var inheritedLabel: String?
     /// Whether the members that it stops were made by that unfinished restore, and so hold none of the old data.
     var discardsMembers = false
+    /// What the ``RestoreHistory`` gains when it succeeds; nil after a quorum loss, and for what earlier versions began.
+    var fingerprint: String?
     /// Why it cannot go on. Only another restore ends this state.
     var failure: String?
 
@@ -201,6 +203,7 @@ extension Restoration {
         self.replacedClusterID = details["replacedCluster"]
         self.inheritedLabel = details["movedAsideAs"]
         self.discardsMembers = details["discardsMembers"] == "true"
+        self.fingerprint = details["fingerprint"]
         self.failure = details["failure"]
     }
 
@@ -232,6 +235,7 @@ extension Restoration {
         details["replacedCluster"] = self.replacedClusterID
         details["movedAsideAs"] = self.inheritedLabel
         if self.discardsMembers { details["discardsMembers"] = "true" }
+        details["fingerprint"] = self.fingerprint
         details["failure"] = self.failure
         return details
     }

@@ -43,6 +43,10 @@ public enum Planner {
             }
             input.observed = model.observe(input.cluster)
             input.observed.engineRefusal = start.observed.engineRefusal
+            // The model has no other cluster's backups, and a new cluster's data may depend on them.
+            if decision.status.token == nil, decision.status.clusterID == nil, decision.status.operation == nil {
+                input.observed.snapshots = start.observed.snapshots
+            }
             steps.append(
                 PlanStep(
                     action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),
@@ -56,7 +60,8 @@ public enum Planner {
             }
         }
         var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
-        if start.cluster.status.clusterID == nil, let source = start.cluster.spec.bootstrap?.restore?.from {
+        let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
+        if start.cluster.status.clusterID == nil, isRestored, let source = start.cluster.spec.bootstrap?.restore?.from {
             summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(source)"
         }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }

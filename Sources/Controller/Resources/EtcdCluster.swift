@@ -244,8 +244,15 @@ public struct BootstrapSpec: Sendable, Hashable {
     public var restore: RestoreSource?
     /// Read until no member of the adopted cluster is left.
     public var adopt: AdoptSpec?
+    package var mode: BootstrapMode?
 
     public init() {}
+}
+
+/// How a new cluster finds its data where no request names it.
+package enum BootstrapMode: String, Sendable, Hashable, CaseIterable {
+    /// Retained data, else the latest point in the backup store, else nothing.
+    case auto = "Auto"
 }
 
 /// Where a restore takes its data from, and up to which moment.
@@ -257,6 +264,8 @@ public struct RestoreSource: Sendable, Hashable {
     public var isUndo = false
     /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
     public var allowsDamagedLog = false
+    /// Makes a request differ from an otherwise equal one that has already run.
+    package var requestID: String?
 
     public init(from: String? = nil, target: RestoreTarget = .latest) {
         self.from = from

@@ -33,6 +33,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var restart: RestartStatus?
     /// The last restore of this cluster; nil where there was none.
     public var lastRestore: LastRestore?
+    /// The fingerprints of the restore requests that the data has been through, oldest first.
+    package var completedRestores: [String] = []
     /// Nil where no running cluster was adopted.
     public var adoption: AdoptionStatus?
     /// Why nothing is happening.

@@ -21,6 +21,8 @@ struct MemberRecord: Codable, Hashable, Sendable {
     /// The origin of restored data, and the report of that restore.
     var origin: DataOrigin?
     var originReport: RestoredData?
+    /// See ``RuntimeConfiguration/completedRestores``.
+    var completedRestores: [String]?
     /// How it was last started, or is to be started first.
     var security: MemberSecurity?
     var certificates: MemberCertificates.Mark?

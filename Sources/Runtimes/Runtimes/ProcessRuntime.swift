@@ -122,6 +122,12 @@ public actor ProcessRuntime: Runtime {
         for (index, (directory, record)) in places.enumerated() {
             try self.note(members[index].data, record, in: directory)
             members[index].space = self.space(of: directory)
+            let restores = RuntimeConfiguration.mergeRestores(record.completedRestores ?? [], cluster.completedRestores ?? [])
+            // On a full disk, this is tried again at the next observation.
+            if restores != record.completedRestores ?? [] {
+                try? self.updateRecord(of: directory) { $0.completedRestores = restores }
+                members[index].completedRestores = restores
+            }
             // If the log cannot be rotated, as on a full disk, the member is still reported.
             try? self.log(of: directory).rotate()
             // The same holds for a port registry that cannot be written. The next provisioning reports that.
@@ -190,6 +196,7 @@ public actor ProcessRuntime: Runtime {
             certificates: record.certificates)
         member.lastTuning = record.lastStart?.options.tuning
         member.lastEngine = record.lastStart?.cluster.engine
+        member.completedRestores = record.completedRestores
         if let taken = record.taken {
             member.isTakenOver = process?.isTakenOver
             (member.tuning, member.lastTuning) = (

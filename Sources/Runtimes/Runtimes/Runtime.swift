@@ -185,6 +185,8 @@ public struct RuntimeConfiguration: Sendable, Hashable, Codable {
     /// When a member is provisioned: the label of the data that the last restore moved aside. A new member takes the addresses
     /// and flags of one of those members that had been adopted in place.
     public var restoreLabel: String?
+    /// The fingerprints of the restore requests that have run. ``Runtime/tend(_:)`` records them with each member's data.
+    package var completedRestores: [String]?
     /// Absolute; one directory below it for each member.
     public var dataDirectory: String
     /// The address members listen on and advertise.
@@ -205,6 +207,12 @@ public struct RuntimeConfiguration: Sendable, Hashable, Codable {
         self.dataDirectory = dataDirectory
         self.host = host
         self.engine = engine
+    }
+
+    /// The newest 100 fingerprints of two histories, oldest first and each once.
+    package static func mergeRestores(_ older: [String], _ newer: [String]) -> [String] {
+        var seen: Set<String> = []
+        return Array((older + newer).reversed().filter { seen.insert($0).inserted }.prefix(100).reversed())
     }
 }
 
@@ -288,11 +296,13 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var clients: [String]?
     /// Looked at every 15 seconds by the controller that leads; nil for others, and from agents of earlier versions.
     public var space: MemberSpace?
+    /// See ``RuntimeConfiguration/completedRestores``.
+    package var completedRestores: [String]?
 
     /// Stored on PVCs and sent between agents and controllers of different versions, so these keys must not change.
     private enum CodingKeys: String, CodingKey {
         case place, pid, startedAt, data, ending, tuning, engine, lastTuning, lastEngine, installed, origin, security
-        case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space
+        case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space, completedRestores
         case lastOutput = "lastWords"
         case isUnreachable = "isUnseen"
     }

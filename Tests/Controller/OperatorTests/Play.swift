@@ -26,6 +26,10 @@ struct Play {
     /// Why members' data cannot be compared now.
     var obstacle: String?
     var migration: MigrationResult?
+    /// The restore history in the members' directories.
+    var recordedRestores: [String]?
+    /// The uid of a lost cluster of this name, whose snapshots the store lists as another's.
+    var lostUID: String?
     var actions: [Action] = []
     var events: [PendingEvent] = []
     /// The time zones that the machine knows.
@@ -53,6 +57,13 @@ struct Play {
         var observed = self.model.observe(self.cluster)
         observed.comparison = self.comparison
         observed.migration = self.migration
+        for index in observed.processes.indices { observed.processes[index].completedRestores = self.recordedRestores }
+        if let uid = self.lostUID {
+            observed.snapshots?.others = self.model.snapshots.filter { $0.labels.uid == uid }
+            observed.snapshots?.snapshots.removeAll { $0.labels.uid == uid }
+            let isTakenOver = ClusterPaths(self.cluster).snapshotOwner.succession == .supersedesAny
+            if !isTakenOver { observed.snapshots?.conflict = .otherCluster(uid: uid) }
+        }
         let jobs = self.jobs.mapValues { job in
             var job = job
             job.idleTime = self.now - job.startedAt

@@ -238,14 +238,16 @@ struct Maker {
         spec.recovery.quorumLossWaitFor = self.span()
         spec.recovery.memberLossReplaceAfter = self.span()
         spec.recovery.keepRemoved = self.maybe { $0.pick([.seconds(3600), .seconds(7 * 86_400), .seconds(100_000)]) }
-        let isInPods = spec.runtime.kubernetes != nil
+        let (isInPods, hasBackup) = (spec.runtime.kubernetes != nil, spec.backup != nil)
         spec.bootstrap = self.maybe { make in
             var bootstrap = BootstrapSpec()
             bootstrap.adopt = make.maybe { $0.adoption(isInPods: isInPods) }
             guard bootstrap.adopt == nil else { return bootstrap }
+            if hasBackup { bootstrap.mode = make.maybe { _ in .auto } }
             bootstrap.restore = make.maybe { make in
                 var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
                 source.allowsDamagedLog = make.pick([true, false])
+                source.requestID = make.maybe { $0.text() }
                 return source
             }
             return bootstrap
@@ -375,6 +377,7 @@ struct Maker {
         status.lastRestore = self.maybe { LastRestore(name: $0.text(), startRevision: $0.int()) }
         status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
         status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
+        status.completedRestores = self.maybe { [$0.text()] } ?? []
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
             adoption.members = make.list { make in

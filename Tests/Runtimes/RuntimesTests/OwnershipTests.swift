@@ -70,6 +70,21 @@ struct OwnershipTests {
         }
     }
 
+    @Test("The restore history stays with retained data, and the next cluster of that name does not erase it")
+    func restoreHistory() async throws {
+        try await Machine.run { machine in
+            let runtime = Self.runtime(machine)
+            var first = Self.cluster(machine, "orders", "u1")
+            _ = try await runtime.provision("orders-1", of: first)
+            first.completedRestores = ["a1", "b2"]
+            _ = try await runtime.tend(first)
+            try await runtime.release(first)
+            let second = Self.cluster(machine, "orders", "u2")
+            #expect(try await runtime.tend(second).map(\.completedRestores) == [["a1", "b2"]])
+            #expect(try await Self.runtime(machine).members(of: second).map(\.completedRestores) == [["a1", "b2"]])
+        }
+    }
+
     @Test("Clusters of one name in two namespaces share no member, and the second says whose it is")
     func namespaces() async throws {
         try await Machine.run { machine in

@@ -27,6 +27,7 @@ extension EtcdCluster {
         (status.operation, status.restart, status.lastRestore) = (
             self.status.operation, self.status.restart, self.status.lastRestore
         )
+        status.completedRestores = self.status.completedRestores
         status.operation?.details[progressDetail] = nil
         status.lastMemberNumber = self.status.lastMemberNumber
         // Without it old members would pass for lost ones of this cluster, and their data for what a restore must bring back.

@@ -46,7 +46,7 @@ extension DecisionBuilder {
         case .proveSnapshot(_, _, let request):
             return self.spec.backup?.verification != nil && self.status.backup.verification?.underWay == request
         case .resolveTarget(let question) where question.asker.isEmpty:
-            return self.status.clusterID == nil && self.spec.bootstrap?.restore != nil
+            return self.status.clusterID == nil && (self.spec.bootstrap?.restore != nil || self.spec.bootstrap?.mode != nil)
         case .resolveTarget(let question): return self.openRestores.contains { $0.metadata.name == question.asker }
         default: return self.restoration == nil
         }

@@ -137,6 +137,7 @@ extension DecisionBuilder {
             other.status.report = restore.status.report
             other.status.startedAt = restore.status.startedAt
             other.status.completedAt = self.now
+            self.recordRestore(self.fingerprint(of: other.spec.source, named: other.metadata.name))
             self.write(other, .succeeded, "Duplicate of \(restore.metadata.name), which has completed.")
         }
     }

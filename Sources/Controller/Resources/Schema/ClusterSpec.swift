@@ -49,6 +49,10 @@ extension EtcdClusterSpec: Fielded {
                 ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
         list.rule("auth", "runtime", message: self.misplacedPassword)
         list.rule("bootstrap", "runtime", message: self.misplacedFiles)
+        list.rule(
+            "bootstrap", "backup",
+            message: self.bootstrap?.mode != nil && self.backup == nil
+                ? "mode Auto restores from the cluster's backup store: add spec.backup, or remove mode" : nil)
         list.warning("runtime", "storage", message: self.smallClaim)
         list.warning(
             "backup", "runtime",
@@ -348,7 +352,10 @@ extension BootstrapSpec: Fielded {
     package static var blank: BootstrapSpec { BootstrapSpec() }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("restore", &self.restore, .object, "The backup that the cluster is created from.")
+        list.field(
+            "mode", &self.mode, .choice,
+            "With Auto, a new cluster starts with retained data, else with the latest point in its backup store, else empty.")
+        list.field("restore", &self.restore, .object, "The backup that the cluster is created from. It is restored only once.")
         list.field(
             "adopt", &self.adopt, .object,
             "A running etcd cluster to adopt, by replacing its members one at a time without downtime.")
@@ -356,6 +363,10 @@ extension BootstrapSpec: Fielded {
             "adopt", "restore",
             message: self.adopt != nil && self.restore != nil
                 ? "a cluster starts either from a backup or from a running cluster: remove restore or adopt" : nil)
+        list.rule(
+            "adopt", "mode",
+            message: self.adopt != nil && self.mode != nil
+                ? "an adopted cluster already has its data: set mode when the adoption is complete, instead of adopt" : nil)
     }
 }
 
@@ -374,6 +385,7 @@ extension RestoreSource: Fielded {
             "Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a "
                 + "restore is refused.",
             isOmitted: !self.allowsDamagedLog)
+        list.field("requestID", &self.requestID, .text, "Any text. Change it to run a restore that has already run.")
     }
 }
 

@@ -35,6 +35,10 @@ extension EtcdClusterStatus: Fielded {
         list.field("restart", &self.restart, .object, "The progress of the last restart request.")
         list.field("lastRestore", &self.lastRestore, .object, "The last restore, if any.")
         list.field(
+            "completedRestores", &self.completedRestores, .list(of: .text),
+            "Fingerprints of the restore requests that have run, and are not run again.",
+            isOmitted: self.completedRestores.isEmpty)
+        list.field(
             "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
         list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
         list.field("conditions", &self.conditions, .list(of: .object), "The conditions of the cluster.")

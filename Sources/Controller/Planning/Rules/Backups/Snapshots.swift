@@ -126,6 +126,7 @@ extension DecisionBuilder {
             cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
             takenAt: self.now)
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
+        labels.completedRestores = self.status.completedRestores
         return labels
     }
 

@@ -31,8 +31,8 @@ extension DecisionBuilder {
 
     /// Whether the next step of a new cluster would be to create members without data.
     private var wouldStartEmpty: Bool {
-        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.restore == nil
-            && self.spec.bootstrap?.adopt == nil && self.view.members.allSatisfy { ($0.process?.data ?? .empty) == .empty }
+        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil
+            && self.retainedMembers.isEmpty && self.initialData == .local
     }
 
     private var emptyStartObstacle: (why: String, until: String)? {
@@ -58,11 +58,11 @@ extension DecisionBuilder {
         }
     }
 
-    private var storePath: String { ClusterPaths(self.cluster).backups.path }
+    var storePath: String { ClusterPaths(self.cluster).backups.path }
 
     /// The two ways to go on where the store has the backups of the cluster with this uid.
     private func choices(insteadOf uid: String) -> String {
-        let fromSpec = "set spec.bootstrap.restore.from: \(self.storePath)"
+        let fromSpec = "set spec.bootstrap.mode: Auto, or spec.bootstrap.restore.from: \(self.storePath)"
         let newAuthority = self.spec.tls == nil ? "" : " (add --new-authority if its key file is lost)"
         let recover =
             "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority) and run "
@@ -76,8 +76,12 @@ extension DecisionBuilder {
     /// Why nothing is written to the backup store; nil if the cluster may write there.
     var ownershipProblem: StoreNotice? {
         guard let conflict = self.input.observed.snapshots?.conflict else { return nil }
-        if case .otherCluster = conflict, let wait = self.emptyStartObstacle {
-            return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
+        if case .otherCluster = conflict {
+            if let wait = self.emptyStartObstacle {
+                return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
+            }
+            // The cluster takes the store over when it restores those backups.
+            if self.spec.bootstrap?.mode != nil, self.status.clusterID == nil { return nil }
         }
         let stopped = "No backups are written to \(self.storePath): \(conflict)."
         let elsewhere = "Give this cluster its own store in spec.backup.store"

@@ -12,17 +12,22 @@ extension DecisionBuilder {
     mutating func bootstrap() -> RuleResult? {
         guard self.status.clusterID == nil, self.operation?.type != .restore else { return nil }
         if self.operation?.type != .bootstrap {
-            let kept = self.view.members.filter { ($0.process?.data ?? .empty) != .empty }
+            let kept = self.retainedMembers
             if kept.isEmpty, let turn = self.waitForRootPassword() { return turn }
-            if let restore = self.spec.bootstrap?.restore {
-                // Members that run are no leftovers: the controller has only forgotten them.
-                guard kept.contains(where: \.isRunning) else {
-                    return self.beginBootstrapRestore(from: restore, insteadOf: kept.map(\.name))
-                }
-                self.event(
-                    "BootstrapRestoreIgnored",
-                    "Members of \(self.name) are already running, so spec.bootstrap.restore is ignored.",
-                    .warning)
+            switch self.initialData {
+            case .restore(let source): return self.beginBootstrapRestore(from: source, insteadOf: kept.map(\.name))
+            case .latestBackup(let snapshots): return self.beginBootstrapRestore(fromLatestOf: snapshots)
+            case .undecided(let why, let until):
+                self.block("Bootstrap", why, until: until)
+                return self.wait("\(self.name) is not created yet: \(why).", for: .seconds(1))
+            case .local where self.spec.bootstrap?.restore != nil:
+                let why =
+                    kept.contains(where: \.isRunning)
+                    ? "Members of \(self.name) are already running, so spec.bootstrap.restore is ignored."
+                    : "spec.bootstrap.restore has already run, so it is ignored. To run it again, change its requestID "
+                        + "before you create the cluster."
+                self.event("BootstrapRestoreIgnored", why, .warning)
+            case .local: break
             }
             self.beginBootstrap(kept: kept.map(\.name))
         }

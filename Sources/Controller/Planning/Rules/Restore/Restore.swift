@@ -33,6 +33,16 @@ extension DecisionBuilder {
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
+        // Whoever approves a plan has seen what it would do now.
+        if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
+            if self.awaitsRestoreHistory { return nil }
+            if self.hasRun(restore.spec.source, named: restore.metadata.name) {
+                return self.outdate(
+                    restore,
+                    "this request has already run, and would replace newer data. To run it again, give it another name "
+                        + "or spec.requestID")
+            }
+        }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
         // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
         if self.view.isQuorate, self.memory.restoresAfterQuorumLoss.contains(restore.metadata.name) {
@@ -100,7 +110,7 @@ extension DecisionBuilder {
             self.event(
                 "RecoveryPlanned",
                 "The cluster is created from \(choice.origin), at revision \(choice.resolved.revision)\(instead).")
-            self.beginOperation(choice, for: nil)
+            self.beginOperation(choice, for: nil, fingerprint: self.fingerprint(of: source, named: ""))
             return self.takeRestoreStep()
         case .ask(let action, let why):
             self.memory.successes[action.id] = nil
@@ -114,6 +124,29 @@ extension DecisionBuilder {
         }
     }
 
+    /// Restores an earlier cluster of this name from its snapshots and WAL archive, for `spec.bootstrap.mode`.
+    mutating func beginBootstrapRestore(fromLatestOf snapshots: [SnapshotManifest]) -> RuleResult? {
+        var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
+        question.stagesData = true
+        question.includesLaterWrites = true
+        switch self.answer(to: question, of: nil) {
+        case .known(let choice):
+            self.event(
+                "RecoveryPlanned",
+                "The cluster is created from the latest point in its backup store, revision \(choice.resolved.revision).")
+            self.beginOperation(choice, for: nil, fingerprint: RestoreHistory.automatic)
+            return self.takeRestoreStep()
+        case .ask(let action, let why):
+            self.memory.successes[action.id] = nil
+            return self.act(action, why: why)
+        case .missing(let message):
+            self.block(
+                "Bootstrap", "the backups of an earlier \(self.name) cannot be restored: \(message)",
+                until: "they can; or you choose the data with quorate restore \(self.name) --from \(self.storePath)")
+            return self.wait(message, for: .seconds(1))
+        }
+    }
+
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
         self.event(
@@ -121,7 +154,8 @@ extension DecisionBuilder {
         if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
         }
-        self.beginOperation(choice, for: restore)
+        let fingerprint = restore.isAutomatic ? nil : self.fingerprint(of: restore.spec.source, named: name)
+        self.beginOperation(choice, for: restore, fingerprint: fingerprint)
         // The object says no more than "stopping" before the operation is stored: a crash in between begins it again.
         self.report(.stopping, artifact: choice.resolved.snapshot?.artifact)
         return self.wait("The restore \(name) is starting.", for: .milliseconds(10))
@@ -167,8 +201,11 @@ extension DecisionBuilder {
         return restoration
     }
 
-    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?) {
+    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?, fingerprint: String?) {
         var restoration = self.restoration(of: choice, for: restore)
+        restoration.fingerprint = fingerprint
+        let restored = choice.resolved.snapshot?.labels.completedRestores ?? []
+        self.status.completedRestores = RestoreHistory(restored, self.restoreHistory.fingerprints).fingerprints
         // Its name must be free on machines that do not answer, too.
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name) + self.view.abandoned
         let name = self.name
@@ -341,6 +378,7 @@ extension DecisionBuilder {
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
+        if let fingerprint = restoration.fingerprint { self.recordRestore(fingerprint) }
         if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.status.lastRestore?.sourceClusterID = source }
         // What is written from here on is in no backup yet: the next snapshot is due at once.
         self.status.backup.recoveryWindow = nil

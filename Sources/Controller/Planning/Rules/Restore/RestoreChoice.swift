@@ -77,7 +77,7 @@ extension DecisionBuilder {
         if hasGrown, shown.revision > 1 { question.target = .revision(shown.revision) }
     }
 
-    private func answer(to question: TargetQuery, of restore: EtcdRestore?) -> RestoreChoiceResult {
+    func answer(to question: TargetQuery, of restore: EtcdRestore?) -> RestoreChoiceResult {
         let action = Action.resolveTarget(question)
         let why =
             question.stagesData

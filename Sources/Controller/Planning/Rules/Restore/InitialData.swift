@@ -1,0 +1,136 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Resources
+internal import Runtimes
+
+/// The data that a new cluster starts with.
+enum InitialData: Hashable {
+    /// What its members' directories have, which may be nothing.
+    case local
+    /// What `spec.bootstrap.restore` names.
+    case restore(RestoreSource)
+    /// The latest point that these snapshots and their WAL archives reach.
+    case latestBackup([SnapshotManifest])
+    /// Any choice now could lose data.
+    case undecided(why: String, until: String)
+}
+
+extension DecisionBuilder {
+    /// Members that a deleted cluster of this name left, or that a controller has forgotten.
+    var retainedMembers: [MemberView] { self.view.members.filter { ($0.process?.data ?? .empty) != .empty } }
+
+    private var choosesInitialData: Bool { self.spec.bootstrap?.mode == .auto }
+
+    var initialData: InitialData {
+        let retained = self.retainedMembers
+        // Members that run are no leftovers: the controller has only forgotten them.
+        if retained.contains(where: \.isRunning) { return .local }
+        if let source = self.spec.bootstrap?.restore {
+            if self.awaitsRestoreHistory { return self.unreadableStoreWait }
+            if !self.hasRun(source, named: "") { return .restore(source) }
+            if retained.isEmpty, !self.choosesInitialData {
+                if self.meansLatestBackup(source) { return .restore(source) }
+                return .undecided(
+                    why: "spec.bootstrap.restore has already run for an earlier \(self.name), which was lost and has newer "
+                        + "backups",
+                    until: "spec.bootstrap.mode is Auto, which restores those backups; or spec.bootstrap.restore.requestID "
+                        + "is changed, which runs the restore again")
+            }
+        }
+        return retained.isEmpty && self.choosesInitialData ? self.dataInStore : .local
+    }
+
+    private var dataInStore: InitialData {
+        let observed = self.input.observed
+        guard let listing = observed.snapshots, observed.backupFailure == nil, observed.storeTrouble == nil else {
+            return self.unreadableStoreWait
+        }
+        let without = "or spec.bootstrap.mode is removed"
+        if let stranger = observed.strangers.first {
+            return .undecided(
+                why: "there is member data that may be newer than the backups: \(stranger)",
+                until: "that data is taken over or moved away; \(without)")
+        }
+        let snapshots = self.predecessorSnapshots
+        if snapshots.isEmpty {
+            guard let name = listing.damaged.keys.min() else { return .local }
+            return .undecided(
+                why: "the backup store is not empty, and \(name) in it is damaged",
+                until: "the damaged files are repaired or moved away; \(without)")
+        }
+        // A deleted cluster may have left its data on those hosts. Of a lost cluster, hosts are expected to be missing.
+        let silent = observed.hosts.filter { !$0.isReady }.map(\.name)
+        guard silent.isEmpty || listing.conflict != nil else {
+            return .undecided(
+                why: "retained data may be on hosts that do not respond: \(silent.joined(separator: ", "))",
+                until: "they respond or are removed; \(without)")
+        }
+        return .latestBackup(snapshots)
+    }
+
+    private var unreadableStoreWait: InitialData {
+        .undecided(why: "its initial data depends on its backups, and \(self.unreadableStore)", until: "the store can be read")
+    }
+
+    /// Whether running a request again restores the newest data, and so loses nothing.
+    private func meansLatestBackup(_ source: RestoreSource) -> Bool {
+        guard source.target == .latest, let from = source.from, let location = try? SnapshotLocation.parse(from) else {
+            return false
+        }
+        return location.path.split(separator: "/") == self.storePath.split(separator: "/")
+    }
+
+    /// The snapshots of the last cluster of this name, oldest first, unless the user has chosen to do without them.
+    private var predecessorSnapshots: [SnapshotManifest] {
+        guard let listing = self.input.observed.snapshots else { return [] }
+        if case .otherCluster(let uid)? = listing.conflict { return listing.others.filter { $0.labels.uid == uid } }
+        let others = listing.others.filter { $0.labels.cluster == self.name && !$0.labels.uid.contains("/") }
+        // With spec.bootstrap.restore alone, a lost cluster's store is taken over, so the listing shows no conflict.
+        guard self.choosesInitialData else { return self.spec.bootstrap?.restore == nil ? [] : others }
+        // The listing's own snapshots are those of a deleted cluster.
+        let isDeclined = others.last.map { $0.labels.uid == self.spec.backup?.supersedes } ?? false
+        return listing.conflict == nil && !isDeclined ? listing.snapshots : []
+    }
+
+    // MARK: Requests that have already run
+
+    /// Adds to the status what the members' directories record.
+    mutating func followRestoreHistory() {
+        var known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
+        // Earlier versions kept no history.
+        if self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "", let source = self.spec.bootstrap?.restore
+        {
+            known.append(self.fingerprint(of: source, named: ""))
+        }
+        self.status.completedRestores = RestoreHistory(known, self.status.completedRestores).fingerprints
+    }
+
+    /// The history of the cluster's data. Before there is any, that of the backups that would be restored.
+    var restoreHistory: RestoreHistory {
+        let stored = self.lacksData ? self.predecessorSnapshots.last?.labels.completedRestores : nil
+        return RestoreHistory(stored ?? [], self.status.completedRestores)
+    }
+
+    private var lacksData: Bool { self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty }
+
+    /// Whether only the backup store has the history, and has not responded. Without `spec.bootstrap.mode`, a store that is
+    /// known to be broken holds up no request.
+    var awaitsRestoreHistory: Bool {
+        self.lacksData && self.spec.backup != nil && self.input.observed.snapshots == nil
+            && (self.choosesInitialData || self.storeProblem == nil)
+    }
+
+    /// - Parameter name: The name of the `EtcdRestore`; empty for `spec.bootstrap.restore`.
+    func hasRun(_ source: RestoreSource, named name: String) -> Bool {
+        self.restoreHistory.contains(self.fingerprint(of: source, named: name))
+    }
+
+    func fingerprint(of source: RestoreSource, named name: String) -> String {
+        RestoreHistory.fingerprint(of: source, name: name, for: self.cluster)
+    }
+
+    mutating func recordRestore(_ fingerprint: String) {
+        self.status.completedRestores = RestoreHistory(self.status.completedRestores, [fingerprint]).fingerprints
+    }
+}
