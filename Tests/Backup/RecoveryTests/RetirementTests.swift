@@ -175,6 +175,20 @@ import WriteAheadLog
         #expect(try disk.list(Self.root) == ["1-0000000000000000", String(second.directory.split(separator: "/").last ?? "")])
     }
 
+    @Test("An ancestor's archive that never closed a segment is removed after its last snapshot")
+    func shortTimeline() throws {
+        let (disk, old, first) = try Self.make(seed: 5, entries: 5)
+        old.close()
+        try #require(try ArchiveDirectory(first.directory, disk: disk).catalog().closed.isEmpty)
+        let (_, archiver, _) = try Self.make(seed: 6, cluster: 0xdef, on: disk, log: "/n/wal", from: 5000)
+        var kept = Self.kept(20, of: 0xdef, since: 5001)
+        _ = try archiver.retain(kept)
+        #expect(try disk.stat(first.directory) != nil, "nothing shows whose it is")
+        kept.expiredAncestors = [0xabc]
+        _ = try archiver.retain(kept)
+        #expect(try disk.stat(first.directory) == nil)
+    }
+
     /// The same archives, and what is kept, leave the same files in a bucket as in a directory.
     @Test(arguments: [7, 8] as [UInt64]) func aBucketIsPrunedAlike(seed: UInt64) throws {
         let (disk, old, first) = try Self.make(seed: seed)

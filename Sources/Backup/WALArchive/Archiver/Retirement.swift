@@ -6,6 +6,9 @@ public struct KeptSnapshots: Sendable, Hashable {
     public var oldest: [UInt64: UInt64]
     /// When the oldest of all was taken.
     public var since: Timestamp
+    /// The IDs of earlier clusters of the lineage that have no snapshot left in the store. Only this tells whose an archive is
+    /// that never closed a segment.
+    package var expiredAncestors: Set<UInt64> = []
 
     public init(oldest: [UInt64: UInt64], since: Timestamp) {
         self.oldest = oldest
@@ -34,7 +37,7 @@ struct Retirement {
                 } else {
                     try directory.prune(through: index, mayRemove: mayRemove)
                 }
-            } else if location != live, kept.oldest[live.clusterID] != nil, try self.isOver(directory, before: kept.since) {
+            } else if location != live, kept.oldest[live.clusterID] != nil, try self.isOver(location, kept) {
                 if mayRemove() { try self.root.retire(location) }
             }
         }
@@ -42,11 +45,12 @@ struct Retirement {
     }
 
     /// Whether an archive is of an earlier life of this cluster, and ended before all that is kept.
-    private func isOver(_ directory: ArchiveDirectory, before time: Timestamp) throws -> Bool {
+    private func isOver(_ location: ArchiveLocation, _ kept: KeptSnapshots) throws -> Bool {
+        let directory = self.root.directory(location)
         // The newest one's mark counts: an archive is one cluster's, and older segments may bear none.
         let ends = try directory.catalog(.ends(1))
-        guard ends.damaged.isEmpty, ends.closed.last?.cluster == self.cluster, let last = try directory.lastMark(), last < time
-        else { return false }
+        let isOwn = ends.closed.last?.cluster == self.cluster || kept.expiredAncestors.contains(location.clusterID)
+        guard ends.damaged.isEmpty, isOwn, let last = try directory.lastMark(), last < kept.since else { return false }
         return try directory.catalog().damaged.isEmpty
     }
 }

@@ -259,5 +259,8 @@ extension KeptSnapshots {
             oldest[id] = min(oldest[id] ?? .max, snapshot.contents.raftIndex)
         }
         self.init(oldest: oldest, since: since)
+        let all = (observed.snapshots?.snapshots ?? []) + (observed.snapshots?.others ?? [])
+        let expired = Set(own.flatMap(\.labels.ancestorClusterIDs)).subtracting(all.map(\.labels.clusterID))
+        self.expiredAncestors = Set(expired.compactMap { UInt64($0, radix: 16) })
     }
 }

@@ -43,11 +43,17 @@ extension ClusterPlans {
         let known = segments.filter { !$0.hasUnknownRecipients }
         let counts = Dictionary(known.map { ($0.recipientIDs.joined(separator: ","), 1) }, uniquingKeysWith: +)
         let isArchiveEncrypted = counts.keys.contains { !$0.isEmpty }
-        if isArchiveEncrypted {
+        if isArchiveEncrypted || !places.encoding.recipients.isEmpty && !counts.isEmpty {
             let parts = counts.sorted { $0.key > $1.key }.map {
                 "\($1) \($0.isEmpty ? "not encrypted" : "encrypted for \($0)")"
             }
             notes.append("segments of the WAL archive: \(parts.joined(separator: "; "))")
+        }
+        let plaintext = snapshots.count { $0.stored?.recipientIDs.isEmpty ?? true }
+        if !places.encoding.recipients.isEmpty, plaintext + (counts[""] ?? 0) > 0 {
+            notes.append(
+                "the store still has plaintext from before encryption was enabled (snapshots: \(plaintext), WAL segments: "
+                    + "\(counts[""] ?? 0)); retention removes it when no kept snapshot needs it")
         }
         let isEncrypted = isArchiveEncrypted || snapshots.contains { $0.stored?.recipientIDs.isEmpty == false }
         if isEncrypted || places.identity != nil, known.count < segments.count {
