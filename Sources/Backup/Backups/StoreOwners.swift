@@ -101,16 +101,18 @@ public struct StoreOwners: Sendable, Hashable {
     /// newest snapshot is last.
     private func predecessors(of owner: SnapshotOwner, records: [Entry], snapshots: [SnapshotManifest]) -> [Entry] {
         var found = records
+        let newestUID = snapshots.last { $0.labels.cluster == owner.name }?.labels.uid
         // Clusters in pods have no record. The snapshots of a deleted cluster are marked with its key instead of a uid.
-        if let uid = snapshots.last(where: { $0.labels.cluster == owner.name })?.labels.uid, !uid.isEmpty, !uid.contains("/") {
+        if let uid = newestUID, !uid.isEmpty, !uid.contains("/") {
             let newest = self[uid] ?? records.first { $0.uid == uid } ?? Entry(cluster: owner.key, uid: uid, term: 0)
             found = found.filter { $0.uid != uid } + [newest]
         }
         return found.filter { entry in
             guard entry.cluster == owner.key else { return false }
             guard let successor = self[entry.uid]?.supersededBy else { return true }
-            // A successor that was lost before its first backup has not replaced it.
-            return self[successor] != nil && !found.contains { $0.uid == successor }
+            // A successor that was deleted or lost before its first backup has not replaced it.
+            guard self[successor] != nil else { return entry.uid == newestUID }
+            return !found.contains { $0.uid == successor }
         }
     }
 

@@ -30,7 +30,7 @@ package struct SnapshotLineage: Sendable {
             return
         }
         let superseded = (listing?.others ?? []).filter { $0.labels.uid == backup.supersedes }
-        self.predecessors = (superseded + snapshots).filter { !links.contains($0) }
+        self.predecessors = superseded + snapshots.filter { !links.contains($0) }
     }
 }
 

@@ -99,6 +99,15 @@ struct StoreOwnersTests {
         #expect(try await self.store.tend(Self.owner("u1", term: 7)).snapshots.map(\.name) == ["s1"])
     }
 
+    @Test("A successor that is deleted before its first backup has not replaced a lost cluster")
+    func unfinishedRecovery() async throws {
+        try await self.take(1, as: Self.owner("u1"))
+        let unfinished = Self.owner("u2", .supersedesAny)
+        #expect(try await self.conflict(unfinished) == nil)
+        try await self.store.release(unfinished)
+        #expect(try await self.conflict(Self.owner("u3")) == .otherCluster(uid: "u1"))
+    }
+
     @Test("Inheriting a deleted cluster's snapshots does not let a new cluster share the store with a lost one")
     func inherited() async throws {
         let deleted = Self.owner("u0")

@@ -137,7 +137,7 @@ struct InitialDataTests {
         }
     }
 
-    @Test("Mode Auto creates nothing while the data may be somewhere that it cannot read", arguments: 0..<5)
+    @Test("Mode Auto creates nothing while the data may be somewhere that it cannot read", arguments: 0..<6)
     func undecided(obstacle: Int) {
         let play = Self.recreated(Self.recovered(by: .object), retainsData: false) { $0.mode = .auto }
         var input = play.input
@@ -148,7 +148,8 @@ struct InitialDataTests {
             input.observed.storeTrouble = BackupStoreProblem(
                 BackupError(.unavailable, "no bucket", isLasting: true), since: input.now)
         case 1: input.observed.storeTrouble = BackupStoreProblem(BackupError(.denied, "no key"), since: input.now)
-        case 2: input.observed.snapshots = SnapshotListing(snapshots: [], damaged: ["s": "its manifest is truncated"])
+        case 2: input.observed.snapshots?.damaged = ["s": "its manifest cannot be read"]
+        case 4: input.observed.snapshots?.conflict = .unknown("403")
         case 3: input.observed.strangers = ["/data/orders-1 belongs to cluster default/orders"]
         default:
             input.observed.hosts = [Host(name: "a")]
@@ -157,6 +158,33 @@ struct InitialDataTests {
         let decision = decide(input)
         #expect(decision.action == nil && decision.status.operation == nil)
         #expect(decision.status.blocked.contains { $0.action == "Bootstrap" })
+    }
+
+    @Test("A leftover request waits while the store cannot tell whether it has run", arguments: [true, false])
+    func unknownHistory(isListed: Bool) {
+        var play = Self.recreated(Self.recovered(by: .bootstrap), retainsData: false, wasLost: true)
+        Self.request(RestoreSource(from: "/old.snapshot"), in: &play)
+        var input = play.input
+        if isListed {
+            input.observed.snapshots?.others = []
+            input.observed.snapshots?.conflict = .unknown("403")
+        } else {
+            input.observed.snapshots = nil
+            input.observed.storeTrouble = BackupStoreProblem(BackupError(.denied, "403"), since: input.now)
+        }
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.blocked.contains { $0.action == "Bootstrap" })
+    }
+
+    @Test("A leftover supersedes does not make mode Auto ignore the backups of a later cluster")
+    func leftoverSupersedes() {
+        var play = Self.recreated(Self.recovered(by: .object), retainsData: false) { $0.mode = .auto }
+        play.cluster.spec.backup?.supersedes = "ancient"
+        var input = play.input
+        var ancient = play.model.snapshots[0]
+        ancient.labels.uid = "ancient"
+        input.observed.snapshots?.others = [ancient]
+        #expect(decide(input).action?.name == "ResolveTarget")
     }
 
     @Test("The history keeps the newest 100 requests, and merging it again changes nothing")

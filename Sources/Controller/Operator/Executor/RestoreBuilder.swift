@@ -78,7 +78,8 @@ struct RestoreBuilder {
         }
         backups.results.damagedSnapshots = question.damagedSnapshots
         backups.replaysArchive = question.includesLaterWrites
-        backups.skipsDamagedSnapshots = true
+        // Nobody sees a plan of the restore that creates a cluster from its latest backup.
+        backups.skipsDamagedSnapshots = !question.asker.isEmpty || !question.includesLaterWrites || !question.survivors.isEmpty
         request.backups = backups
         return Sources(
             request: request, remedy: question.includesLaterWrites ? "" : Self.remedy(request, self.places.backups.path))

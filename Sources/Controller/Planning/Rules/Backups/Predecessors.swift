@@ -12,7 +12,7 @@ extension DecisionBuilder {
         let count = self.lineage.predecessors.count
         guard count > 0 else { return nil }
         return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(self.name), whose data this cluster "
-            + "does not have. If that data is not needed, run: quorate backups \(self.name) --remove-predecessors"
+            + "may not have. If that data is not needed, run: quorate backups \(self.name) --remove-predecessors"
     }
 
     /// Warns once that the backup store has a predecessor's snapshots.

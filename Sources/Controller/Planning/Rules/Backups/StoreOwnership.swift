@@ -35,12 +35,15 @@ extension DecisionBuilder {
             && self.retainedMembers.isEmpty && self.initialData == .local
     }
 
+    /// A bucket that does not exist has no backups.
+    var isBucketMissing: Bool {
+        self.input.observed.storeTrouble.map { $0.error.code == .unavailable && $0.error.isLasting } ?? false
+    }
+
     private var emptyStartObstacle: (why: String, until: String)? {
         guard self.spec.backup != nil, self.wouldStartEmpty else { return nil }
         let observed = self.input.observed
-        var failure = observed.backupFailure
-        // A bucket that does not exist has no backups.
-        if let error = observed.storeTrouble?.error, error.code == .unavailable, error.isLasting { failure = nil }
+        var failure = self.isBucketMissing ? nil : observed.backupFailure
         switch observed.snapshots?.conflict {
         case .otherCluster(let uid)?:
             return (

@@ -28,7 +28,11 @@ extension DecisionBuilder {
         if retained.contains(where: \.isRunning) { return .local }
         if let source = self.spec.bootstrap?.restore {
             if self.awaitsRestoreHistory { return self.unreadableStoreWait }
-            if !self.hasRun(source, named: "") { return .restore(source) }
+            if !self.hasRun(source, named: "") {
+                let deleted = self.input.observed.snapshots?.snapshots.last?.labels.completedRestores ?? []
+                let mayBeRetained = retained.isEmpty && deleted.contains(self.fingerprint(of: source, named: ""))
+                return (mayBeRetained ? self.silentHostsWait : nil) ?? .restore(source)
+            }
             if retained.isEmpty, !self.choosesInitialData {
                 if self.meansLatestBackup(source) { return .restore(source) }
                 return .undecided(
@@ -46,31 +50,38 @@ extension DecisionBuilder {
         guard let listing = observed.snapshots, observed.backupFailure == nil, observed.storeTrouble == nil else {
             return self.unreadableStoreWait
         }
-        let without = "or spec.bootstrap.mode is removed"
         if let stranger = observed.strangers.first {
             return .undecided(
                 why: "there is member data that may be newer than the backups: \(stranger)",
-                until: "that data is taken over or moved away; \(without)")
+                until: "that data is taken over or moved away; or spec.bootstrap.mode is removed")
+        }
+        // A manifest that cannot be read may be the newest.
+        if let name = listing.damaged.keys.min() {
+            return .undecided(
+                why: "\(name) in the backup store is damaged or unreadable, so the latest point is not known",
+                until: "it is repaired or moved away; or you choose the data with quorate restore \(self.name) --from "
+                    + self.storePath)
         }
         let snapshots = self.predecessorSnapshots
-        if snapshots.isEmpty {
-            guard let name = listing.damaged.keys.min() else { return .local }
-            return .undecided(
-                why: "the backup store is not empty, and \(name) in it is damaged",
-                until: "the damaged files are repaired or moved away; \(without)")
-        }
-        // A deleted cluster may have left its data on those hosts. Of a lost cluster, hosts are expected to be missing.
-        let silent = observed.hosts.filter { !$0.isReady }.map(\.name)
-        guard silent.isEmpty || listing.conflict != nil else {
-            return .undecided(
-                why: "retained data may be on hosts that do not respond: \(silent.joined(separator: ", "))",
-                until: "they respond or are removed; \(without)")
-        }
-        return .latestBackup(snapshots)
+        guard !snapshots.isEmpty else { return .local }
+        // Of a lost cluster, hosts are expected to be missing.
+        return (listing.conflict == nil ? self.silentHostsWait : nil) ?? .latestBackup(snapshots)
+    }
+
+    /// For the successor of a deleted cluster, which may have left its data on a host that does not respond.
+    private var silentHostsWait: InitialData? {
+        let silent = self.input.observed.hosts.filter { !$0.isReady }.map(\.name)
+        guard !silent.isEmpty else { return nil }
+        return .undecided(
+            why: "retained data may be on hosts that do not respond: \(silent.joined(separator: ", "))",
+            until: "they respond or are removed")
     }
 
     private var unreadableStoreWait: InitialData {
-        .undecided(why: "its initial data depends on its backups, and \(self.unreadableStore)", until: "the store can be read")
+        var why = self.unreadableStore
+        if let conflict = self.input.observed.snapshots?.conflict, case .unknown = conflict { why = conflict.description }
+        let without = self.choosesInitialData ? "" : ", or spec.backup is removed until then"
+        return .undecided(why: "its initial data depends on its backups, and \(why)", until: "the store can be read\(without)")
     }
 
     /// Whether running a request again restores the newest data, and so loses nothing.
@@ -89,8 +100,9 @@ extension DecisionBuilder {
         // With spec.bootstrap.restore alone, a lost cluster's store is taken over, so the listing shows no conflict.
         guard self.choosesInitialData else { return self.spec.bootstrap?.restore == nil ? [] : others }
         // The listing's own snapshots are those of a deleted cluster.
-        let isDeclined = others.last.map { $0.labels.uid == self.spec.backup?.supersedes } ?? false
-        return listing.conflict == nil && !isDeclined ? listing.snapshots : []
+        guard listing.conflict == nil, let newest = listing.snapshots.last?.labels.takenAt else { return [] }
+        let isDeclined = others.contains { $0.labels.uid == self.spec.backup?.supersedes && $0.labels.takenAt > newest }
+        return isDeclined ? [] : listing.snapshots
     }
 
     // MARK: Requests that have already run
@@ -114,11 +126,12 @@ extension DecisionBuilder {
 
     private var lacksData: Bool { self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty }
 
-    /// Whether only the backup store has the history, and has not responded. Without `spec.bootstrap.mode`, a store that is
-    /// known to be broken holds up no request.
+    /// Whether only the backup store has the history, and cannot be read.
     var awaitsRestoreHistory: Bool {
-        self.lacksData && self.spec.backup != nil && self.input.observed.snapshots == nil
-            && (self.choosesInitialData || self.storeProblem == nil)
+        guard self.lacksData, self.spec.backup != nil else { return false }
+        guard let listing = self.input.observed.snapshots else { return self.choosesInitialData || !self.isBucketMissing }
+        if case .unknown? = listing.conflict { return true }
+        return false
     }
 
     /// - Parameter name: The name of the `EtcdRestore`; empty for `spec.bootstrap.restore`.

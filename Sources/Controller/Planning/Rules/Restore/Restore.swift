@@ -35,7 +35,13 @@ extension DecisionBuilder {
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
         if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
-            if self.awaitsRestoreHistory { return nil }
+            if self.awaitsRestoreHistory {
+                let message =
+                    "Waiting for the backup store, which records whether this request has already run. To restore without "
+                    + "it, approve a plan: \(restore.planCommand)"
+                if restore.status.message != message { self.write(restore, .pending, message) }
+                return nil
+            }
             if self.hasRun(restore.spec.source, named: restore.metadata.name) {
                 return self.outdate(
                     restore,
