@@ -159,8 +159,9 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "Backups CSQLite ClusterState ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire FakeBackupStore",
-            "Operator Planning Platform Recovery Resources Runtimes TestSupport WALArchive WriteAheadLog Logging"),
+            "Backups CSQLite ClusterState Codecs ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire",
+            "FakeBackupStore Operator Planning Platform Recovery Resources Runtimes TestSupport WALArchive WriteAheadLog",
+            "Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [
