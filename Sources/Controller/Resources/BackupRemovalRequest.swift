@@ -1,16 +1,28 @@
+internal import Platform
+
 /// A request to remove the backups of a cluster's predecessors. The annotation holds the cluster's uid, so it has no effect on
-/// a copy of the object, and then the hexadecimal IDs of the etcd clusters whose backups are removed.
-package enum BackupRemovalRequest {
+/// a copy of the object. Each further word names an etcd cluster and a store, so it has no effect on the cluster's next store.
+package struct BackupRemovalRequest {
     package static let annotation = "requests.quorate.dev/remove-backups"
 
-    /// The annotation's value.
-    package static func text(for metadata: ObjectMeta, clusterIDs: Set<String>) -> String {
-        ([metadata.uid] + clusterIDs.sorted()).joined(separator: " ")
+    private let timelines: Set<String>
+
+    /// An object's request; empty if it has none of its own.
+    package init(in metadata: ObjectMeta) {
+        let words = (metadata.annotations[Self.annotation] ?? "").split(separator: " ").map(String.init)
+        self.timelines = words.first == metadata.uid ? Set(words.dropFirst()) : []
     }
 
-    /// The IDs that an object's request names; none if it has no request of its own.
-    package static func clusterIDs(in metadata: ObjectMeta) -> Set<String> {
-        let words = (metadata.annotations[Self.annotation] ?? "").split(separator: " ").map(String.init)
-        return words.first == metadata.uid ? Set(words.dropFirst()) : []
+    /// The annotation's value.
+    package static func text(for metadata: ObjectMeta, removing rows: [BackupRow]) -> String {
+        ([metadata.uid] + Set(rows.map { Self.timeline($0.clusterID, $0.uri) }).sorted()).joined(separator: " ")
+    }
+
+    /// Whether it names the snapshot of this etcd cluster at this URI.
+    package func includes(clusterID: String, uri: String) -> Bool { self.timelines.contains(Self.timeline(clusterID, uri)) }
+
+    private static func timeline(_ clusterID: String, _ uri: String) -> String {
+        let store = uri[..<(uri.lastIndex(of: "/") ?? uri.startIndex)]
+        return "\(clusterID)@\(String(FNV1a.checksum(store.utf8), radix: 16))"
     }
 }

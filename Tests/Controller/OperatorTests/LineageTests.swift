@@ -61,7 +61,8 @@ struct LineageTests {
         #expect(play.events.filter { $0.reason == "PredecessorBackups" }.count == 1)
         #expect(BackupAccount.report(play.input).snapshots.first?.keptBy == [BackupRow.predecessor])
 
-        let request = BackupRemovalRequest.text(for: play.cluster.metadata, clusterIDs: ["aa"])
+        let shown = BackupAccount.report(play.input).snapshots.prefix(1)
+        let request = BackupRemovalRequest.text(for: play.cluster.metadata, removing: Array(shown))
         play.cluster.metadata.annotations[BackupRemovalRequest.annotation] = request
         play.step(for: .seconds(30))
         #expect(!play.model.snapshots.isEmpty && play.model.snapshots.first?.name != "precious")

@@ -60,7 +60,8 @@ public final class PiecedFiles: BackupFiles {
         let wide = Self.wide(prefix)
         var attempt = 1
         while true {
-            let files = try ArchivePages(wide, of: self.files)?.list() ?? self.files.list(wide)
+            let files =
+                if let pages = ArchivePages(wide, of: self.files) { try pages.list() } else { try self.files.list(wide) }
             if let made = try self.made(of: files, below: prefix, isLast: attempt == Self.attempts) {
                 return Self.sorted(made, among: files.filter { $0.name.utf8.starts(with: prefix.utf8) })
             }

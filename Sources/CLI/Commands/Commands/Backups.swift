@@ -77,7 +77,7 @@ struct BackupsCommand: ControllerCommand {
                 throw CommandError(.unsafe, "nothing was removed")
             }
         }
-        let text = BackupRemovalRequest.text(for: cluster.metadata, clusterIDs: Set(rows.map(\.clusterID)))
+        let text = BackupRemovalRequest.text(for: cluster.metadata, removing: rows)
         _ = try await context.client.patch(
             EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(BackupRemovalRequest.annotation)":"\#(text)"}}}"#)
         context.print("\(cluster.reference): removal requested; to check it:  quorate backups \(self.name)")

@@ -232,7 +232,9 @@ extension LiveExecutor {
     /// Removes the WAL archives of predecessors whose last snapshots are about to be removed on request. The archives go first:
     /// the action is repeated only while a snapshot is left.
     private func removeRequestedArchives(of removed: [SnapshotManifest], _ cluster: EtcdCluster) async throws {
-        let requested = BackupRemovalRequest.clusterIDs(in: cluster.metadata).intersection(removed.map(\.labels.clusterID))
+        let request = BackupRemovalRequest(in: cluster.metadata)
+        let named = removed.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
+        let requested = Set(named.map(\.labels.clusterID))
         guard !requested.isEmpty else { return }
         let (places, names) = (ClusterPaths(cluster), Set(removed.map(\.name)))
         let listing = try await self.store(places.backups).claimed(by: places.snapshotOwner).list()

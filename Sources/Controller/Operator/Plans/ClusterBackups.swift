@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Codecs
 internal import Planning
 public import Platform
 internal import Recovery

@@ -17,7 +17,6 @@ struct BackupLifecycleTests {
         let fixtures = try await LifecycleFixtures.make(maxWrites: LifecycleRun.maxWrites)
         var steps: Set<LifecycleRun.Step> = []
         var effects: Set<LifecycleLedger.Effect> = []
-        var unconfirmed: [String] = []
         for seed in sampled(UInt64(1)...150, usual: 8) {
             var run = LifecycleRun(seed: seed, fixtures)
             do { try await run.play() } catch { run.world.ledger.violations.append("\(error)") }
@@ -27,17 +26,9 @@ struct BackupLifecycleTests {
             #expect(hasFailedRequest, "seed \(seed)")
             steps.formUnion(run.steps)
             effects.formUnion(ledger.effects)
-            unconfirmed += ledger.unconfirmedRemovals.map { "seed \(seed): \($0)" }
         }
         #expect(Set(LifecycleRun.Step.allCases).subtracting(steps) == [])
         #expect(Set(LifecycleLedger.Effect.allCases).subtracting(effects) == [])
-        Self.expectNone(unconfirmed: unconfirmed)
-    }
-
-    private static func expectNone(unconfirmed: [String]) {
-        withKnownIssue("A request to remove predecessors also applies to the cluster's next store", isIntermittent: true) {
-            #expect(unconfirmed == [])
-        }
     }
 }
 
@@ -217,7 +208,7 @@ private struct LifecycleRun {
         let rows = (report.others + report.snapshots).filter { $0.keptBy == [BackupRow.predecessor] }
         guard !rows.isEmpty else { return }
         self.world.ledger.confirmRemoval(of: Set(rows.map(\.uri)))
-        let request = BackupRemovalRequest.text(for: input.cluster.metadata, clusterIDs: Set(rows.map(\.clusterID)))
+        let request = BackupRemovalRequest.text(for: input.cluster.metadata, removing: rows)
         self.world.cluster?.metadata.annotations[BackupRemovalRequest.annotation] = request
         let fault = self.injectFault()
         self.trace.append("  confirms \(rows.map(\.name)), \(fault)")

@@ -31,15 +31,12 @@ struct LifecycleLedger {
     /// The snapshots of both stores, oldest first.
     private(set) var snapshots: [Snapshot] = []
     var violations: [String] = []
-    /// Snapshots that a user's request removed, although the user was not shown them.
-    private(set) var unconfirmedRemovals: [String] = []
     private(set) var effects: Set<Effect> = []
 
     /// By URI. A snapshot whose upload failed may be complete all the same.
     private var attempts: [String: Snapshot] = [:]
     /// The URIs and timelines of the snapshots whose removal the user has confirmed.
     private var confirmedURIs: Set<String> = []
-    private var confirmedTimelines: Set<Int> = []
     private var lastNumber = 0
 
     private mutating func nextNumber() -> Int {
@@ -57,15 +54,12 @@ struct LifecycleLedger {
     mutating func recordAttempt(_ snapshot: Snapshot) { self.attempts[snapshot.uri] = snapshot }
 
     mutating func confirmRemoval(of uris: Set<String>) {
-        let timelines = self.snapshots.filter { uris.contains($0.uri) }.map(\.contents.timeline)
         self.confirmedURIs.formUnion(uris)
-        self.confirmedTimelines.formUnion(timelines)
     }
 
     /// A confirmation ends with the object that it was given for.
     mutating func forgetConfirmations() {
         self.confirmedURIs = []
-        self.confirmedTimelines = []
     }
 
     /// - Parameter isAuto: Whether `spec.bootstrap.mode` is Auto.
@@ -121,8 +115,6 @@ struct LifecycleLedger {
                 self.effects.insert(.removalByUser)
             } else if let keepLast, isOwn, newer.count >= keepLast {
                 self.effects.insert(.removalByRetention)
-            } else if self.confirmedTimelines.contains(snapshot.contents.timeline) {
-                self.unconfirmedRemovals.append(snapshot.uri)
             } else {
                 self.violations.append(
                     "\(snapshot.uri) of timeline \(snapshot.contents.timeline) is gone; the cluster descends from \(lineage), "

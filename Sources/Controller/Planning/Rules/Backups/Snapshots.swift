@@ -228,8 +228,9 @@ extension DecisionBuilder {
         observed.snapshots?.snapshots = lineage.own
         let verdicts = (isAllOwn ? self.catalog : BackupCatalog(observed, self.status)).verdicts(of: backup.retention)
         // Predecessors' snapshots go only on request, and only once the cluster has one of its own.
-        let ids: Set<String> = verdicts.isEmpty ? [] : BackupRemovalRequest.clusterIDs(in: self.cluster.metadata)
-        let requested = self.removable(lineage.predecessors.filter { ids.contains($0.labels.clusterID) })
+        let request = BackupRemovalRequest(in: self.cluster.metadata)
+        let named = lineage.predecessors.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
+        let requested = verdicts.isEmpty ? [] : self.removable(named)
         let old = requested.isEmpty ? self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot)) : requested
         // Only the archive shows which snapshots a recovery window begins with.
         if !old.isEmpty, let failure = self.input.observed.archives.failure {
