@@ -4,6 +4,7 @@ import EmbeddedStore
 import EtcdAPI
 import EtcdWire
 import FakeBackupStore
+import Domain
 import Platform
 import Runtimes
 import Synchronization
