@@ -1215,7 +1215,7 @@ spec:
                             description: "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME."
                           region:
                             type: string
-                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                            pattern: "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$"
                             maxLength: 63
                             description: "The bucket's region. If omitted, it is discovered."
                           credentialsFile:
@@ -1353,8 +1353,6 @@ spec:
                     description: Compresses new snapshots and WAL segments. Off if omitted.
                   encryption:
                     type: object
-                    required:
-                    - recipients
                     properties:
                       recipients:
                         type: array
@@ -1459,6 +1457,11 @@ spec:
               bootstrap:
                 type: object
                 properties:
+                  mode:
+                    type: string
+                    enum:
+                    - Auto
+                    description: With Auto, a new cluster starts with retained data, else with the latest point in its backup store, else empty.
                   restore:
                     type: object
                     properties:
@@ -1489,7 +1492,10 @@ spec:
                         type: boolean
                         description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                         default: false
-                    description: The backup that the cluster is created from.
+                      requestID:
+                        type: string
+                        description: Any text. Change it to run a restore that has already run.
+                    description: The backup that the cluster is created from. It is restored only once.
                   adopt:
                     type: object
                     required:
@@ -2088,7 +2094,15 @@ spec:
                   movedAsideAs:
                     type: string
                     description: The unfinished restore that had moved the old data aside.
+                  sourceClusterID:
+                    type: string
+                    description: The ID of the etcd cluster whose snapshot was restored.
                 description: The last restore, if any.
+              completedRestores:
+                type: array
+                items:
+                  type: string
+                description: Fingerprints of the restore requests that have run, and are not run again.
               adoption:
                 type: object
                 required:

@@ -82,6 +82,9 @@ spec:
                 type: boolean
                 description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                 default: false
+              requestID:
+                type: string
+                description: Any text. Change it to run a restore that has already run.
               undo:
                 type: boolean
                 description: Restore the data that the last restore moved aside. Cannot be combined with from or target.

@@ -1219,7 +1219,7 @@ spec:
                             description: "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME."
                           region:
                             type: string
-                            pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                            pattern: "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$"
                             maxLength: 63
                             description: "The bucket's region. If omitted, it is discovered."
                           credentialsFile:
@@ -1357,8 +1357,6 @@ spec:
                     description: Compresses new snapshots and WAL segments. Off if omitted.
                   encryption:
                     type: object
-                    required:
-                    - recipients
                     properties:
                       recipients:
                         type: array
@@ -1463,6 +1461,11 @@ spec:
               bootstrap:
                 type: object
                 properties:
+                  mode:
+                    type: string
+                    enum:
+                    - Auto
+                    description: With Auto, a new cluster starts with retained data, else with the latest point in its backup store, else empty.
                   restore:
                     type: object
                     properties:
@@ -1493,7 +1496,10 @@ spec:
                         type: boolean
                         description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                         default: false
-                    description: The backup that the cluster is created from.
+                      requestID:
+                        type: string
+                        description: Any text. Change it to run a restore that has already run.
+                    description: The backup that the cluster is created from. It is restored only once.
                   adopt:
                     type: object
                     required:
@@ -2092,7 +2098,15 @@ spec:
                   movedAsideAs:
                     type: string
                     description: The unfinished restore that had moved the old data aside.
+                  sourceClusterID:
+                    type: string
+                    description: The ID of the etcd cluster whose snapshot was restored.
                 description: The last restore, if any.
+              completedRestores:
+                type: array
+                items:
+                  type: string
+                description: Fingerprints of the restore requests that have run, and are not run again.
               adoption:
                 type: object
                 required:
@@ -2538,6 +2552,9 @@ spec:
                 type: boolean
                 description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
                 default: false
+              requestID:
+                type: string
+                description: Any text. Change it to run a restore that has already run.
               undo:
                 type: boolean
                 description: Restore the data that the last restore moved aside. Cannot be combined with from or target.
