@@ -125,7 +125,8 @@ private final class AgedStore {
     }
 }
 
-/// A listing of the 400 segments takes 41 requests here, about as many as that of 13,000 in S3.
+/// A listing of the 400 segments has 41 pages here, about as many as that of 13,000 in S3. Concurrent requests
+/// overlap, so it takes up to 45.
 @Suite("The cost of working on an old archive")
 struct AgedStoreTests {
     private static let segments = 400
@@ -173,7 +174,7 @@ struct AgedStoreTests {
             mark = try mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
         }
         #expect(try store.bucket.memory.list(AgedStore.folder).first?.name.hasSuffix("000000001f.wal") == true)
-        #expect(mark?.index == 30 && requests <= 41 + 30 + 17)
+        #expect(mark?.index == 30 && requests <= 45 + 30 + 17)
 
         let restarted = try store.restartAndUpload().mirror
         let again = try store.bucket.cost {
@@ -216,7 +217,7 @@ struct AgedStoreTests {
         #expect(
             listed.timelines.first?.windows == exact.windows
                 && listed.timelines.first?.gaps.map(\.after) == exact.gaps.map(\.after))
-        #expect(requests <= 41 + 40)
+        #expect(requests <= 45 + 40)
 
         // What the reconciler decides from.
         let damaged = contents.segments[100].path

@@ -82,6 +82,11 @@ struct BucketExecutorTests {
         }
         // Only the preview's database is left to restore from.
         machine.bucket.files.fail { _, _ in .refusal(.denied) }
+        if approval != .asShown, question.from == nil {
+            // The cluster's own store may be readable at the next attempt, so this is an error and not a refusal.
+            await #expect(throws: ActionError.self) { try await machine.perform(.resolveTarget(question)) }
+            return
+        }
         guard case .resolved(.restorable(let built)) = try await machine.perform(.resolveTarget(question)) else {
             #expect(approval != .asShown)
             return

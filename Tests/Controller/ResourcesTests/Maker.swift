@@ -427,6 +427,7 @@ struct Maker {
         restore.spec.source.target = self.target()
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
+        restore.spec.source.requestID = self.maybe { $0.text() }
         restore.spec.approved = self.pick([true, false])
         restore.spec.expires = self.maybe { $0.time() }
         restore.status.reason = self.pick(["", "Outdated"])

@@ -107,7 +107,7 @@ import YAML
                 "spec.tls.client", "spec.tls.peer", "spec.backup.store.s3", "spec.backup.verification",
                 "spec.auth", "spec.auth.rootPasswordSecret", "spec.bootstrap.adopt", "spec.bootstrap.adopt.client",
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
-                "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints",
+                "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints", "spec.bootstrap.mode",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
                 "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
                 // An authority is its own.

@@ -354,7 +354,7 @@ extension BootstrapSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "mode", &self.mode, .choice,
-            "With Auto, a new cluster starts with retained data, else with the latest point in its backup store, else empty.")
+            "Auto starts a new cluster with retained data, else with the latest point in its backup store, else empty.")
         list.field("restore", &self.restore, .object, "The backup that the cluster is created from. It is restored only once.")
         list.field(
             "adopt", &self.adopt, .object,
