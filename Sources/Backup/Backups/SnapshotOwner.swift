@@ -17,6 +17,8 @@ public struct SnapshotOwner: Sendable, Hashable {
     public var succession = Succession.shares
     /// Whether ``SnapshotStore/tend(_:)`` takes ownership of the store. Otherwise the first snapshot does.
     public var claimsStore = false
+    /// The uid of a lost cluster whose latest backup this one was created from, and whose snapshots it takes over.
+    package var predecessorUID: String?
 
     /// The mark of its snapshots.
     public var uid: String { self.writer.uid }
@@ -39,7 +41,9 @@ public struct SnapshotOwner: Sendable, Hashable {
     /// Whether a snapshot without this cluster's mark belongs to it. A recovered cluster inherits nothing: the deleted cluster
     /// may be an empty one that stood in for it, whose snapshots would pass for its newest.
     func mayTake(_ snapshot: SnapshotManifest) -> Bool {
-        snapshot.labels.uid.isEmpty ? self.took(snapshot) : snapshot.labels.uid == self.key && self.writer.term == 0
+        let uid = snapshot.labels.uid
+        if uid.isEmpty { return self.took(snapshot) }
+        return uid == self.key && self.writer.term == 0 || uid == self.predecessorUID && uid != self.uid
     }
 
     /// Sorts all snapshots of a store into the cluster's own and others.

@@ -116,6 +116,8 @@ package struct Restoration: Hashable {
     var discardsMembers = false
     /// What the ``RestoreHistory`` gains when it succeeds; nil after a quorum loss, and for what earlier versions began.
     var fingerprint: String?
+    /// See ``LastRestore/predecessorUID``.
+    var predecessorUID: String?
     /// Why it cannot go on. Only another restore ends this state.
     var failure: String?
 
@@ -204,6 +206,7 @@ extension Restoration {
         self.inheritedLabel = details["movedAsideAs"]
         self.discardsMembers = details["discardsMembers"] == "true"
         self.fingerprint = details["fingerprint"]
+        self.predecessorUID = details["predecessorUID"]
         self.failure = details["failure"]
     }
 
@@ -236,6 +239,7 @@ extension Restoration {
         details["movedAsideAs"] = self.inheritedLabel
         if self.discardsMembers { details["discardsMembers"] = "true" }
         details["fingerprint"] = self.fingerprint
+        details["predecessorUID"] = self.predecessorUID
         details["failure"] = self.failure
         return details
     }

@@ -8,6 +8,8 @@ public struct LastRestore: Sendable, Hashable {
     public var movedAsideAs: String?
     /// The ID of the etcd cluster whose snapshot was restored, hexadecimal; nil if it is not known.
     package var sourceClusterID: String?
+    /// The uid of the earlier cluster that `spec.bootstrap.mode` restored. This cluster inherits its snapshots.
+    package var predecessorUID: String?
 
     public init(name: String, startRevision: Int64) {
         self.name = name
@@ -23,5 +25,6 @@ extension LastRestore: Fielded {
         list.field("startRevision", &self.startRevision, .integer, "The revision from which the cluster continued.")
         list.field("movedAsideAs", &self.movedAsideAs, .text, "The unfinished restore that had moved the old data aside.")
         list.field("sourceClusterID", &self.sourceClusterID, .text, "The ID of the etcd cluster whose snapshot was restored.")
+        list.field("predecessorUID", &self.predecessorUID, .text, "The uid of the cluster whose backups were inherited.")
     }
 }

@@ -99,6 +99,16 @@ struct StoreOwnersTests {
         #expect(try await self.store.tend(Self.owner("u1", term: 7)).snapshots.map(\.name) == ["s1"])
     }
 
+    @Test("A cluster that was created from a lost one's latest backup keeps its snapshots")
+    func recoveredLineage() async throws {
+        try await self.take(1, as: Self.owner("u1"))
+        var next = Self.owner("u2", .supersedesAny)
+        #expect(try await self.store.tend(next).snapshots.isEmpty)
+        next.predecessorUID = "u1"
+        #expect(try await self.store.tend(next).snapshots.map(\.labels.originUID) == ["u1"])
+        #expect(try await self.store.list(of: Self.owner("u2")).snapshots.map(\.name) == ["s1"], "the mark is stored")
+    }
+
     @Test("A successor that is deleted before its first backup has not replaced a lost cluster")
     func unfinishedRecovery() async throws {
         try await self.take(1, as: Self.owner("u1"))

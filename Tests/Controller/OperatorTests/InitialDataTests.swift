@@ -132,6 +132,7 @@ struct InitialDataTests {
             #expect(Planner.plan(restored.input).steps.contains { $0.action.hasPrefix("Restore") })
             #expect(restored.run { $0.isSettled } && restored.model.agreements.last?.revision == 10)
             let questions = restored.actions.compactMap { if case .resolveTarget(let question) = $0 { question } else { nil } }
+            #expect(ClusterPaths(restored.cluster).snapshotOwner.predecessorUID == first.cluster.metadata.uid)
             #expect(questions.map(\.includesLaterWrites) == [true])
             #expect(!restored.events.contains { $0.type == .warning }, "\(restored.events)")
         }

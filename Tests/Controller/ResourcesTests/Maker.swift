@@ -377,6 +377,7 @@ struct Maker {
         status.lastRestore = self.maybe { LastRestore(name: $0.text(), startRevision: $0.int()) }
         status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
         status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
+        status.lastRestore?.predecessorUID = self.maybe { $0.text() }
         status.completedRestores = self.maybe { [$0.text()] } ?? []
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))

@@ -281,7 +281,8 @@ extension EtcdRestore: AdmittedResource {
         var errors: [SpecError] = []
         if old.spec.clusterRef != new.spec.clusterRef { errors.append(.init("spec.clusterRef", "cannot be changed")) }
         if old.status.phase != .pending, old.status.phase != .awaitingApproval, old.spec.source != new.spec.source {
-            errors.append(.init("spec.from", "cannot be changed once the restore has started"))
+            let field = old.spec.source.requestID == new.spec.source.requestID ? "spec.from" : "spec.requestID"
+            errors.append(.init(field, "cannot be changed once the restore has started"))
         }
         return errors
     }

@@ -17,6 +17,9 @@ extension LiveExecutor {
         let path = try SnapshotLocation.parse(manifest.uri).path
         let disk = self.backupDisk(for: places, progress: Self.decoding(report))
         let (clock, directory) = (self.clock, places.cluster.dataDirectory)
+        // Retention may remove other snapshots meanwhile, which this listing allows for.
+        let listing: Result<SnapshotListing, any Error>
+        do { listing = .success(try await self.store(places.backups).list()) } catch { listing = .failure(error) }
         return try await blocking {
             giveWay()
             let progress = Self.progress(report)
@@ -35,7 +38,7 @@ extension LiveExecutor {
                 proof.result = error.code == .damaged ? .damaged : .unknown
                 proof.message = error.description
             }
-            if proof.result.isGood { Self.checkArchive(after: manifest, level, places, disk, progress, &proof) }
+            if proof.result.isGood { Self.checkArchive(after: manifest, in: listing, level, places, disk, progress, &proof) }
             proof.time = clock.now()
             return proof
         }
@@ -43,12 +46,12 @@ extension LiveExecutor {
 
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
     private static func checkArchive(
-        after manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ disk: any Disk,
-        _ progress: ProgressReport?, _ proof: inout SnapshotVerification
+        after manifest: SnapshotManifest, in listing: Result<SnapshotListing, any Error>, _ level: VerificationSpec.Level,
+        _ places: ClusterPaths, _ disk: any Disk, _ progress: ProgressReport?, _ proof: inout SnapshotVerification
     ) {
         do {
             guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }
-            let store = try BackupSource(store: places.backups.path, disk: disk)?.snapshots ?? []
+            let store = try listing.get().snapshots
             let later = store.filter { $0.labels.clusterID == manifest.labels.clusterID && $0.name != manifest.name }
             var source = places.backupSource([manifest] + later, current: nil)
             source.archiveRoots = [places.archives]

@@ -45,8 +45,8 @@ extension DecisionBuilder {
             if self.hasRun(restore.spec.source, named: restore.metadata.name) {
                 return self.outdate(
                     restore,
-                    "this request has already run, and would replace newer data. To run it again, give it another name "
-                        + "or spec.requestID")
+                    "this request has already run, and would replace newer data. To run it again, create it anew with "
+                        + "another name or spec.requestID")
             }
         }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
@@ -210,6 +210,7 @@ extension DecisionBuilder {
     private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?, fingerprint: String?) {
         var restoration = self.restoration(of: choice, for: restore)
         restoration.fingerprint = fingerprint
+        if fingerprint == RestoreHistory.automatic { restoration.predecessorUID = choice.resolved.snapshot?.labels.uid }
         let restored = choice.resolved.snapshot?.labels.completedRestores ?? []
         self.status.completedRestores = RestoreHistory(restored, self.restoreHistory.fingerprints).fingerprints
         // Its name must be free on machines that do not answer, too.
@@ -384,6 +385,7 @@ extension DecisionBuilder {
         self.status.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
+        self.status.lastRestore?.predecessorUID = restoration.predecessorUID
         if let fingerprint = restoration.fingerprint { self.recordRestore(fingerprint) }
         if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.status.lastRestore?.sourceClusterID = source }
         // What is written from here on is in no backup yet: the next snapshot is due at once.
