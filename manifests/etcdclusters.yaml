@@ -1461,7 +1461,7 @@ spec:
                     type: string
                     enum:
                     - Auto
-                    description: With Auto, a new cluster starts with retained data, else with the latest point in its backup store, else empty.
+                    description: Auto starts a new cluster with retained data, else with the latest point in its backup store, else empty.
                   restore:
                     type: object
                     properties:
@@ -2097,6 +2097,9 @@ spec:
                   sourceClusterID:
                     type: string
                     description: The ID of the etcd cluster whose snapshot was restored.
+                  predecessorUID:
+                    type: string
+                    description: The uid of the cluster whose backups were inherited.
                 description: The last restore, if any.
               completedRestores:
                 type: array

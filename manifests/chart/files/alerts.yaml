@@ -196,6 +196,15 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A snapshot is damaged: the cluster cannot be restored from it."
       description: "Take another snapshot, and check the backup store's disk. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#backupverified"
+  - alert: EtcdBackupUnverified
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='unknown'}) == 1"
+    for: 1500m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Backups could not be verified for over a day, so it is unknown whether they can be restored."
+      description: "Fix the cause that the condition names: the identity, the backup store or free space. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#backupverified"
   - alert: EtcdOldBackupDamaged
     expr: "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1)"
     labels:
