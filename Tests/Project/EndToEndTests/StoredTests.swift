@@ -22,6 +22,7 @@ extension EndToEnd {
                 if try await stage.output("ls").contains("users-root") { try await Self.expectUsers(stage) }
                 if try await stage.output("ls").contains("by-hand") { try await Self.expectAdopted(stage) }
                 if try await stage.output("ls", "data").contains("tuned") { try await Self.expectTuned(stage) }
+                if try await stage.output("ls", "data").contains("again") { try await Self.expectRestoreHistory(stage) }
                 // Nothing was taken for foreign or broken on the way.
                 #expect(try await stage.output("find", "data", "-name", "removed") == "")
             } catch {
@@ -81,6 +82,20 @@ extension EndToEnd {
             #expect(try await stage.awaitsSettled("tuned", 1).endpoints == ["http://127.0.0.1:4379"])
             let get = [stage.tools.etcdctl, "--endpoints=127.0.0.1:4379", "get", "t/1", "--print-value-only"]
             #expect(try await stage.output(get) == "tuned\n")
+        }
+
+        /// After another deletion, the spec's restore is still known to have run, so the newest snapshot is restored instead.
+        private static func expectRestoreHistory(_ stage: StoredStage) async throws {
+            let cluster = try await stage.awaitsSettled("again", 1)
+            #expect(cluster.status.completedRestores == ["ef26e96d361cef01", "auto"])
+            let exported = try await stage.quorate("get", "ec", "again", "-o", "jsonpath={.spec}").text
+            #expect(try await stage.quorate("delete", "ec", "again", "--yes").exitCode == 0)
+            let head = #""apiVersion":"quorate.dev/v1alpha1","kind":"EtcdCluster","metadata":{"name":"again"}"#
+            _ = try await stage.output(["sh", "-c", #"printf %s "$0" >again.json"#, #"{\#(head),"spec":\#(exported)}"#])
+            #expect(try await stage.quorate("apply", "-f", "again.json").exitCode == 0)
+            let endpoints = try await stage.awaitsSettled("again", 1).endpoints.joined(separator: ",")
+            let get = [stage.tools.etcdctl, "--endpoints=\(endpoints)", "get", "r/1", "--print-value-only"]
+            #expect(try await stage.output(get) == "newer\n")
         }
 
         /// The authority is the one that clients know.
