@@ -58,6 +58,8 @@ public struct LocationPolicy: Sendable {
         let places = ClusterPaths(cluster, base: self.base)
         var all = [("spec.backup.store.directory.path", places.backupDirectory)]
         func add(_ field: String, _ path: String?) { if let path { all.append((field, path)) } }
+        // It may still hold the cluster's WAL, or the backups from before the bucket.
+        add("spec.backup.store.directory.path", places.formerSpool)
         if places.backups.isInBucket { add("spec.backup.store.s3.prefix", places.backups.path) }
         if case .file(let path) = places.identity { add("spec.backup.encryption.identityFile", path) }
         add("spec.auth.rootPasswordFile", places.rootPasswordFile(cluster.spec.auth))
