@@ -16,6 +16,7 @@ import TestSupport
 import Testing
 
 @testable import ClusterState
+@testable import Codecs
 @testable import Operator
 @testable import WALArchive
 
@@ -51,6 +52,25 @@ struct BucketExecutorTests {
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
         #expect(try RealDisk().stat("\(machine.directory)/backups") == nil, "nothing of it is kept here")
+    }
+
+    @Test("No snapshot is removed while the identity matches no recipient", arguments: [true, false])
+    func wrongIdentity(isMatching: Bool) async throws {
+        var machine = try await Machine()
+        let directory = machine.directory
+        defer { try? RealDisk().removeTree(directory) }
+        let old = try await machine.takeSnapshot("orders-a")
+        _ = try await machine.takeSnapshot("orders-b")
+        let key = [UInt8](repeating: 7, count: 32)
+        let text = Bech32.encode(key, prefix: "age-secret-key-").uppercased()
+        try RealDisk().replace("\(directory)/key.txt", with: Array(text.utf8))
+        let recipient = try AgeIdentity(key: isMatching ? key : [UInt8](repeating: 99, count: 32)).recipient
+        machine.cluster.spec.backup?.encryption = BackupEncryptionSpec(recipients: [recipient.description])
+        machine.cluster.spec.backup?.encryption?.identityFile = "./key.txt"
+        var message = ""
+        do { try await machine.perform(.removeSnapshots([old])) } catch let error as ActionError { message = error.message }
+        #expect(message.contains("matches a recipient") != isMatching, "\(message)")
+        #expect(await machine.listed == (isMatching ? ["orders-b"] : ["orders-a", "orders-b"]))
     }
 
     enum Approval: CaseIterable {
@@ -169,7 +189,7 @@ private struct Machine {
     let directory: String
     let bucket = HandsBucket()
     private let executor: LiveExecutor
-    private let cluster: EtcdCluster
+    var cluster: EtcdCluster
 
     init() async throws {
         var template = Array("/tmp/quorate-hands-XXXXXX".utf8CString)

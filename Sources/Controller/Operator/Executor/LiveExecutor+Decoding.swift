@@ -21,6 +21,21 @@ extension LiveExecutor {
         return DecodingDisk(disk, keyring: keyring, scratch: places.cluster.dataDirectory, progress: progress)
     }
 
+    /// Refuses to remove snapshots while the spec's identity opens no new one: the old ones may be all that can be restored.
+    /// Admission cannot see a Secret, or a file that changes later. An identity that cannot be read may be kept offline.
+    func requireMatchingIdentity(_ places: ClusterPaths) async throws {
+        let recipients = places.encoding.recipients
+        guard let source = places.identity, !recipients.isEmpty else { return }
+        let identities = try await blocking { [disk = self.disk, buckets = self.buckets] in
+            (try? source.read(disk, buckets)) ?? []
+        }
+        guard !identities.isEmpty, !identities.contains(where: { recipients.contains($0.recipient) }) else { return }
+        throw BackupError(
+            .refused,
+            "no identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted, and old ones "
+                + "are kept: add a recipient's identity, or add the identity's public key to recipients")
+    }
+
     /// Nil for a plain file in a directory, which is read back once it is written.
     func streaming(ofSnapshot name: String, _ places: ClusterPaths) -> SnapshotStreaming? {
         guard places.isMirrored else { return nil }

@@ -26,8 +26,11 @@ extension LiveExecutor {
             }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
-            if case .removeSnapshots(let old) = action { try await self.removeRequestedArchives(of: old, cluster) }
             var places = ClusterPaths(cluster)
+            if case .removeSnapshots(let old) = action {
+                try await self.requireMatchingIdentity(places)
+                try await self.removeRequestedArchives(of: old, cluster)
+            }
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
             return try await self.attempt(action, places, progress)
         } catch let error as RuntimeError {
