@@ -4,6 +4,7 @@ import EtcdWire
 import FakeBackupStore
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 import WriteAheadLog
 
@@ -150,7 +151,9 @@ struct AgedStoreTests {
         #expect(try store.restartAndUpload().sent?.position.index == UInt64(segments + 1))
     }
 
-    @Test("A listing in concurrent pages has every name once, however the files are spread", arguments: UInt64(0)..<50)
+    @Test(
+        "A listing in concurrent pages has every name once, however the files are spread",
+        arguments: UInt64(0)..<(isLongRun ? 50 : 10))
     func concurrentPages(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let bucket = PagedBucket()

@@ -88,6 +88,13 @@ private struct SoundPoints {
         self.segment.map { $0.clusterID == clusterID && $0.entries.upperBound == .max && $0.hasEntries } ?? false
     }
 
+    /// Whether the damaged segment follows the point's snapshot, so that a restore may read it to find the point.
+    func mayRead(for point: BackupHistory.Point) -> Bool {
+        let own = self.snapshots.filter { $0.labels.clusterID == point.clusterID && $0.contents.raftIndex < point.index }
+        guard let segment, segment.clusterID == point.clusterID else { return false }
+        return segment.entries.upperBound > own.map(\.contents.raftIndex).max() ?? 0
+    }
+
     func isSound(_ point: BackupHistory.Point, byTime: Bool) -> Bool {
         let own = self.snapshots.filter { $0.labels.clusterID == point.clusterID && $0.contents.raftIndex < point.index }
         guard let base = own.map(\.contents.raftIndex).max() else { return false }
@@ -133,6 +140,10 @@ struct CatalogTests {
                 contents, unreadable: damage == .unreadable ? name : nil, asBucket: random.chance(0.5), &random)
             let model = SoundPoints(sound, snapshots: verified.catalog.usableSnapshots, damaged: name)
             let context = "seed \(seed), \(name) \(damage) at \(offset)"
+            guard damage != .unreadable else {
+                try self.checkUnreadable(name, copy, history, model, context, &random)
+                continue
+            }
             try self.checkPoints(copy, history, model, context, &random)
             // Nothing records that there was a piece after the last one that is left.
             let isLastPiece =
@@ -199,6 +210,26 @@ struct CatalogTests {
             #expect(found?.report.writtenBy == point.time, "\(context): \(point.time)")
         }
         try self.checkRetention(copy, history, context)
+    }
+
+    /// A file that cannot be read is not damaged. It never lowers a recovery point, and a snapshot or segment that a restore
+    /// does not need does not stop it.
+    private func checkUnreadable(
+        _ name: String, _ copy: StoreCopy, _ history: BackupHistory, _ model: SoundPoints, _ context: String,
+        _ random: inout SeededRandom
+    ) throws {
+        let last = try #require(history.points.last)
+        let drawn = history.points.shuffled(using: &random).prefix(4).map { (RestoreTarget.revision($0.revision), $0) }
+        let isData = name.hasSuffix(".snapshot") || name.hasSuffix(".wal")
+        for (target, point) in drawn + [(.latest, last)] {
+            switch try copy.restore(target) {
+            case .success(let found):
+                #expect(found.keys == point.keys && found.report.revision == point.revision, "\(context): \(target)")
+            case .failure(let error):
+                let isNeeded = !isData || !model.isSound(point, byTime: false) || model.mayRead(for: point)
+                #expect(error.code != .damaged && isNeeded, "\(context): \(target): \(error)")
+            }
+        }
     }
 
     /// Keeps the oldest snapshot, as a daily rule would, and the newest. Every point in between must stay restorable.

@@ -269,8 +269,8 @@ extension RecoveryError {
     fileprivate var withRemedyForUnreadable: RecoveryError {
         var error = self
         error.what +=
-            ". That does not show that the backup is damaged: fix the cause and try again. To restore without it, and lose what "
-            + "only it holds, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
+            ". That does not show that the backup is damaged: fix the cause and try again. To restore without it, and lose "
+            + "what only it holds, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
         return error
     }
 

@@ -341,7 +341,9 @@ public struct ArchiveInventory {
     ///
     /// Pieces are read up to the first that is missing or damaged. The last piece records where the segment and its marks end,
     /// so the segment is whole exactly if that piece is sound and the files have those sizes.
-    private func brokenPieces(of segment: SegmentSummary) throws(BackupError) -> SegmentSummary.Damage? {
+    private func brokenPieces(
+        of segment: SegmentSummary, areReadable: Bool = false
+    ) throws(BackupError) -> SegmentSummary.Damage? {
         let folder = segment.path + ArchiveDirectory.piecesSuffix
         let names: [String]
         let sizes: (log: Int64, times: Int64)
@@ -369,6 +371,11 @@ public struct ArchiveInventory {
             : sizes.times >= piece.timesStart + Int64(piece.times.count)
         guard !isWhole else { return nil }
         let missing = names.enumerated().first { UInt64($0.element) != UInt64($0.offset) }?.offset
+        if missing == nil, !areReadable {
+            // An unreadable piece ends the segment too, but is not damaged. Reading it throws the cause, unless that passed.
+            for name in names { _ = try self.read("\(folder)/\(name)") }
+            return try self.brokenPieces(of: segment, areReadable: true)
+        }
         let what = missing.map { "piece \($0) is missing" } ?? "one of its pieces is damaged or cannot be read"
         return .init("\(what), so the pieces after it cannot be used", lostThrough: TimeMarkText.lastIndex(in: piece.times))
     }

@@ -5,8 +5,8 @@ internal import WriteAheadLog
 ///
 /// A week's archive has about 70 pages, and S3 gives the token of a page only with the one before it. But segment names begin
 /// with a sequence number, so the first page tells where the next ones begin. If it holds segments 0 to 333, the pages after
-/// segments 333, 655, 977 and 1,299 are requested together. They overlap a little. Where they do not, the hole is listed too, so
-/// a wrong estimate costs requests but never a name.
+/// segments 333, 655, 977 and 1,299 are requested together. They overlap a little. Where they do not, the hole is listed too,
+/// so a wrong estimate costs requests but never a name.
 struct ArchivePages: Sendable {
     private static let concurrency: UInt64 = 4
     private static let sequenceDigits = 16

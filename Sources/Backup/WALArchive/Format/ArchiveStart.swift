@@ -116,8 +116,8 @@ extension ArchiveDirectory {
         }.count
     }
 
-    /// The segments that have a file on the first page of a listing, oldest first. Nil if the archive has no other page, so that
-    /// listing all of it costs no more.
+    /// The segments that have a file on the first page of a listing, oldest first. Nil if the archive has no other page, so
+    /// that listing all of it costs no more.
     private func oldestSegments() throws(BackupError) -> [SegmentName]? {
         guard SnapshotLocation.isInBucket(self.path) else { return nil }
         let page = try self.files.list(self.folder, after: "", firstPageOnly: true)
