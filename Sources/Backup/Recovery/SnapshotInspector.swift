@@ -10,7 +10,7 @@ public enum SnapshotInspector {
     public struct Progress: Sendable, Hashable {
         public enum Step: String, Sendable, Hashable {
             case hashing = "Hashing"
-            case walking = "Walking"
+            case walking = "Checking"
         }
 
         public var step: Step

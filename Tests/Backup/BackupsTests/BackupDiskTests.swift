@@ -211,6 +211,19 @@ import Testing
         #expect(try read("a.snapshot"))
     }
 
+    @Test("A discarded snapshot frees its scratch space, although other downloads are kept")
+    func discardedDownload() throws {
+        let files = FetchedFiles(ScratchBlocks("/scratch", self.real), keeps: nil, maxBlocks: 2)
+        for (name, size) in [("0.wal", 5000), ("a.snapshot", 3 << 20)] {
+            self.bucket.fill(name, Self.bytes(size))
+            let file = files.open(try #require(try self.bucket.stat(name)), of: self.bucket)
+            _ = try file.read(0, at: 0, count: 1, ahead: 3, path: name)
+            files.close(file, keepsDownload: name == "0.wal")
+        }
+        try self.real.syncDirectory("/scratch")
+        #expect(self.real.usedBytes == 5000)
+    }
+
     @Test func roomIsUsedAgain() throws {
         let blocks = ScratchBlocks("/scratch", self.real)
         let places = try [1, 2, 3].map { try blocks.keep([$0], for: "x") }

@@ -117,6 +117,20 @@ struct BucketExecutorTests {
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
     }
 
+    @Test("An approval takes its preview's database without space for a second copy")
+    func previewIsMoved() throws {
+        let (directory, disk) = (try TemporaryDirectory(), RealDisk())
+        let cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        let staged = StagedData(ClusterPaths(cluster, base: directory.path).cluster, disk: disk)
+        let source = try disk.open("\(directory.path)/preview", .createNew)
+        for block in 0...40 { try source.write([UInt8(block + 1)], at: Int64(block) << 20) }
+        var extra: Int64 = 0
+        let path = try staged.move(source) { extra = max(extra, ((try? source.size()) ?? $0.total) + $0.done - $0.total) }
+        let moved = try disk.open(path, .read)
+        #expect(try (0...40).flatMap { try moved.read(at: Int64($0) << 20, count: 1) } == Array(1...41))
+        #expect(try extra <= 16 << 20 && moved.size() == 40 << 20 + 1)
+    }
+
     @Test("The database of a preview is freed when its plan expires")
     func previewExpires() async throws {
         let previews = PreviewedDatabases(lifetime: .milliseconds(1))

@@ -67,6 +67,8 @@ public struct DecodingDisk: Disk {
             contents[isSegment] = nil
             let content = try self.decode(file, key)
             contents[isSegment] = content
+            // Otherwise a restore would hold three copies of its snapshot: downloaded, decoded and restored.
+            if !isSegment { file.discardDownload() }
             return content
         }
         return DecodedFile(content)

@@ -219,8 +219,8 @@ private final class StoredFile: DiskFile {
         guard self.isOpen.load(ordering: .relaxed) else { throw DiskError(operation, self.path, EBADF) }
     }
 
-    private func end() {
-        if self.isOpen.exchange(false, ordering: .relaxed) { self.files.close(self.file) }
+    func end(keepsDownload: Bool = true) {
+        if self.isOpen.exchange(false, ordering: .relaxed) { self.files.close(self.file, keepsDownload: keepsDownload) }
     }
 
     func size() throws(DiskError) -> Int64 {
@@ -259,6 +259,11 @@ private final class StoredFile: DiskFile {
         try self.requireOpen("close")
         self.end()
     }
+}
+
+extension DiskFile {
+    /// Closes a file of a bucket that will not be read again, and frees its download. Does nothing to any other file.
+    func discardDownload() { (self as? StoredFile)?.end(keepsDownload: false) }
 }
 
 /// How many blocks a reader will want: more, the longer it has read in order.

@@ -68,9 +68,9 @@ final class FetchedFiles: Sendable {
         let key = Key(path: "\(files.uri)/\(file.name)", tag: file.tag)
         // Snapshots of other tools have any name. A small one is cheap to download again.
         let isSnapshot = file.size > Int64(self.maxBlocks / 4) * ScratchBlocks.size && !file.name.hasSuffix(".wal")
+        let scratch = isSnapshot ? self.scratch.separate() : self.scratch
         let (opened, evicted) = self.state.withLock { state in
-            var entry =
-                state.entries[key] ?? Entry(file: FetchedFile(file, of: files, self.scratch), closedAt: ContinuousClock.now)
+            var entry = state.entries[key] ?? Entry(file: FetchedFile(file, of: files, scratch), closedAt: ContinuousClock.now)
             entry.readers += 1
             state.entries[key] = entry
             if !entry.file.isSmall { state.closed.removeAll { $0.key == key } }
@@ -81,13 +81,15 @@ final class FetchedFiles: Sendable {
         return opened
     }
 
-    func close(_ file: FetchedFile) {
+    /// - Parameter keepsDownload: False to free the file's scratch space now, unless another reader has it open.
+    func close(_ file: FetchedFile, keepsDownload: Bool = true) {
         let key = Key(path: "\(file.files.uri)/\(file.file.name)", tag: file.file.tag)
         let (needsWatch, evicted) = self.state.withLock { state -> (Bool, [FetchedFile]) in
             state.entries[key]?.readers -= 1
             state.entries[key]?.closedAt = ContinuousClock.now
             defer { state.isWatched = true }
             guard state.entries[key]?.readers == 0, !file.isSmall else { return (!state.isWatched, []) }
+            guard keepsDownload else { return (!state.isWatched, state.remove(key).map { [$0] } ?? []) }
             state.closed.append((key, max(1, file.keptBlocks)))
             return (!state.isWatched, state.evict(keeping: self.maxBlocks))
         }
@@ -268,16 +270,20 @@ final class ScratchBlocks: Sendable {
     }
 
     /// Limits the downloads that no reader waits for yet, of all files together. Each has its blocks in memory.
-    let prefetchSlots = DispatchSemaphore(value: 6)
+    let prefetchSlots: DispatchSemaphore
 
     private let directory: String
     private let disk: any Disk
     private let state = Mutex(State())
 
-    init(_ directory: String, _ disk: any Disk) {
+    init(_ directory: String, _ disk: any Disk, prefetchSlots: DispatchSemaphore = DispatchSemaphore(value: 6)) {
         self.directory = directory
         self.disk = disk
+        self.prefetchSlots = prefetchSlots
     }
+
+    /// Blocks in another scratch file, for a large download. A scratch file does not shrink while any of its blocks is in use.
+    func separate() -> ScratchBlocks { ScratchBlocks(self.directory, self.disk, prefetchSlots: self.prefetchSlots) }
 
     /// - Returns: The block's place.
     func keep(_ bytes: [UInt8], for path: String) throws(DiskError) -> Int64 {

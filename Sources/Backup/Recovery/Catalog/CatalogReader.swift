@@ -94,7 +94,9 @@ public struct CatalogReader {
         let places = self.contents.segments.indices.filter {
             !self.contents.segments[$0].isVerified && wanted.contains(self.contents.segments[$0].path)
         }
+        let prefetcher = SegmentPrefetcher(places.map { self.contents.segments[$0].path }, disk: self.inventory.disk)
         for (done, place) in places.enumerated() {
+            prefetcher.advance(to: done)
             let segment = self.contents.segments[place]
             self.progress?(
                 RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count), unit: .segments))

@@ -137,7 +137,7 @@ public struct RecoveryProgress: Sendable, Hashable {
     public enum Step: String, Sendable, Hashable {
         case decoding = "Decoding"
         case hashing = "Hashing"
-        case walking = "Walking"
+        case walking = "Checking"
         case counting = "Counting"
         case reading = "Reading the WAL"
         case copying = "Copying"

@@ -19,7 +19,7 @@ extension LiveExecutor {
             try Task.checkCancellation()
             try await blocking {
                 defer { try? staged.removeWork() }
-                let file = try disk.open(database, .read)
+                let file = try disk.open(database, .readWrite)
                 let size = try file.size()
                 guard question.stagesData else {
                     guard question.isReusable, staged.canKeepPreview(of: size) else { return }
@@ -41,7 +41,7 @@ extension LiveExecutor {
         }
     }
 
-    /// Builds the database in the work directory, or copies the one that the preview of this restore built. Cancelling the task
+    /// Builds the database in the work directory, or takes the one that the preview of this restore built. Cancelling the task
     /// ends the replay, which frees its disk space.
     private func build(
         _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ report: @escaping Report
@@ -56,7 +56,7 @@ extension LiveExecutor {
                 // Any other preview is dropped, because this build needs the space.
                 if let preview = self.previews.take(of: places.cluster.uid), preview.answers(question) {
                     downloads?.discardDownloads()
-                    return (try staged.copy(preview.file, progress: Self.progress(report)), preview.resolved)
+                    return (try staged.move(preview.file, progress: Self.progress(report)), preview.resolved)
                 }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation)

@@ -35,17 +35,17 @@ struct StagedData {
         freeBytes(at: self.parent).map { $0 - Self.reserve >= 2 * sizeBytes } ?? true
     }
 
-    /// Copies an open database into the work directory.
-    /// - Returns: The path of the copy.
-    func copy(_ source: any DiskFile, progress: ProgressReport) throws -> String {
+    /// Moves a database that has no name into the work directory. It is copied from its end, and truncated on the way, so
+    /// the two files together take no more space than one.
+    /// - Returns: Its new path.
+    func move(_ source: any DiskFile, progress: ProgressReport) throws -> String {
         let (path, size) = ("\(self.workDirectory)/db", try source.size())
-        try self.requireSpace(for: size)
         try self.disk.makeDirectory(self.workDirectory)
         let file = try self.disk.open(path, .createNew)
-        for offset in stride(from: 0, to: size, by: 1 << 20) {
-            let bytes = try source.read(at: offset, count: 1 << 20)
-            try file.write(bytes, at: offset)
-            progress(RecoveryProgress(.copying, path, done: offset + Int64(bytes.count), total: size))
+        for offset in stride(from: 0, to: size, by: 1 << 20).reversed() {
+            try file.write(try source.read(at: offset, count: 1 << 20), at: offset)
+            if offset.isMultiple(of: Self.reserve) { try source.truncate(to: offset) }
+            progress(RecoveryProgress(.copying, path, done: size - offset, total: size))
         }
         try file.close()
         return path
