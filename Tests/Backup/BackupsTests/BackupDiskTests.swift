@@ -220,7 +220,6 @@ import Testing
             _ = try file.read(0, at: 0, count: 1, ahead: 3, path: name)
             files.close(file, keepsDownload: name == "0.wal")
         }
-        try self.real.syncDirectory("/scratch")
         #expect(self.real.usedBytes == 5000)
     }
 

@@ -327,6 +327,7 @@ final class ScratchBlocks: Sendable {
             defer { state = State() }
             return state.file
         }
+        try? file?.truncate(to: 0)
         try? file?.close()
     }
 
