@@ -138,7 +138,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 128Mi
+            memory: 256Mi
         env:
         - name: HOME
           value: /data

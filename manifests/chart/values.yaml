@@ -11,7 +11,7 @@ replicas: 1
 resources:
   requests:
     cpu: 50m
-    memory: 128Mi
+    memory: 256Mi
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []

@@ -11,7 +11,7 @@ extension Installation {
         var arguments = ""
         var replicas = "1"
         var user = Self.user
-        var resources = "          requests:\n            cpu: 50m\n            memory: 128Mi\n"
+        var resources = "          requests:\n            cpu: 50m\n            memory: 256Mi\n"
         var backupVolume = Self.claimVolume
         var claimAccess = "ReadWriteOnce"
         var claimSize = "10Gi"
