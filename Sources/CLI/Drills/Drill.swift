@@ -16,6 +16,8 @@ public struct Drill: Sendable {
     private static let calm: Duration = .seconds(4)
     /// How long the cluster may take to be ready: a copy of a large one is read, written and sent to each member.
     private static let preparation: Duration = .seconds(900)
+    /// How long the cluster may be blocked by something that needs a person, such as a snapshot that cannot be read.
+    private static let blockedTimeout: Duration = .seconds(5)
 
     /// - Parameters:
     ///   - isCopy: Whether the cluster is a copy, which may lose all it has.
@@ -24,6 +26,8 @@ public struct Drill: Sendable {
         _ spec: EtcdDrillSpec, on stage: any DrillStage, isCopy: Bool, clock: any WallClock, seed: UInt64,
         onMark: @escaping @Sendable (DrillMark) -> Void
     ) {
+        var spec = spec
+        if !isCopy { spec.steps = spec.liveSteps }
         self.spec = spec
         self.stage = stage
         self.isCopy = isCopy
@@ -47,11 +51,17 @@ public struct Drill: Sendable {
             source: source, startedAt: self.clock.now(), duration: .zero)
         do {
             (report.steps, report.notes) = try await self.playUnderLoad(journal, clients, prefix: prefix)
+            try await self.evaluate(&report, journal, clients)
         } catch {
             // The drill was ended: that must not end this as well.
-            if !self.isCopy { _ = await Task { await self.clean(prefix, journal.cluster.voterEndpoints) }.value }
+            if !self.isCopy { _ = await Task { await self.undo(prefix, journal.cluster.voterEndpoints, of: cluster) }.value }
             throw error
         }
+        if !self.isCopy { report.notes += await self.undo(prefix, journal.cluster.voterEndpoints, of: cluster) }
+        return report
+    }
+
+    private func evaluate(_ report: inout DrillReport, _ journal: DrillJournal, _ clients: DrillClients) async throws {
         report.duration = clients.elapsed
         report.marks = journal.marks
         report.members = journal.members
@@ -64,8 +74,6 @@ public struct Drill: Sendable {
         let endpoints = journal.cluster.voterEndpoints
         try await clients.judge(&report, objectives: self.spec.objectives, endpoints: endpoints)
         self.notePace(&report)
-        if !self.isCopy { report.notes += await self.clean(prefix, endpoints) }
-        return report
     }
 
     private func playUnderLoad(
@@ -97,11 +105,12 @@ public struct Drill: Sendable {
         _ journal: DrillJournal, _ clients: DrillClients, prefix: String, notes: inout [String]
     ) async throws -> [DrillStepReport] {
         var reports: [DrillStepReport] = []
+        let replicas = journal.cluster.spec.replicas
         for scenario in self.spec.steps {
             try await self.clock.sleep(for: Self.calm)
             let step = DrillStep(
                 scenario: scenario, stage: self.stage, journal: journal, clients: clients, clock: self.clock, prefix: prefix,
-                timeout: self.timeout(for: scenario, journal.cluster), isCopy: self.isCopy)
+                timeout: self.timeout(for: scenario, journal.cluster), isCopy: self.isCopy, originalReplicas: replicas)
             var report = try await step.play()
             if report.recovery != nil, scenario == self.spec.steps.last { try await self.clock.sleep(for: Self.calm) }
             report.end = clients.elapsed
@@ -131,6 +140,22 @@ public struct Drill: Sendable {
                 + "it, so the times in this report are too high. Close other programs, or lower spec.load.")
     }
 
+    /// Undoes what a live drill has left: its keys, and a scale-up whose scale-down did not run.
+    /// - Returns: What the user must do where that failed.
+    private func undo(_ prefix: String, _ endpoints: [String], of original: EtcdCluster) async -> [String] {
+        var notes: [String] = []
+        let (name, replicas) = (original.metadata.name, original.spec.replicas)
+        do {
+            // Any other size was set by somebody else.
+            if self.spec.steps.contains(.scaleUp), try await self.stage.cluster().spec.replicas == min(9, replicas + 2) {
+                try await self.stage.change { $0.replicas = replicas }
+            }
+        } catch {
+            notes.append("The cluster may still be scaled up (\(error)): run quorate scale \(name) --replicas \(replicas)")
+        }
+        return notes + (await self.clean(prefix, endpoints))
+    }
+
     /// Deletes what the drill wrote to a cluster that people use.
     /// - Returns: What its reader should do where that failed.
     private func clean(_ prefix: String, _ endpoints: [String]) async -> [String] {
@@ -153,6 +178,8 @@ public struct Drill: Sendable {
             // A controller that has just begun does not know its cluster yet.
             last = (try? await self.stage.cluster()) ?? last
             if let last, last.isSettled { return last }
+            let blocked = last?.status.blocked.filter { $0.isTransient == false } ?? []
+            if blocked.contains(where: { self.clock.now() - $0.since >= Self.blockedTimeout }) { break }
             if let last, self.clock.uptime() - told > .seconds(10) {
                 told = self.clock.uptime()
                 self.onMark(DrillMark(time: .zero, kind: .note, text: "Waiting for the cluster: \(last.obstacles)."))

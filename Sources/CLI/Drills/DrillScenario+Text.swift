@@ -25,6 +25,7 @@ extension DrillScenario {
     }
 
     /// Whether it can be held on the cluster itself: a cluster of three or more loses neither data nor quorum by it.
+    /// A scale-down is safe only after a scale-up; see ``EtcdDrillSpec/liveSteps``.
     public var isSafeLive: Bool {
         switch self {
         case .scaleUp, .memberLoss, .leaderLoss: true

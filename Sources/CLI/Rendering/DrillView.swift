@@ -6,7 +6,8 @@ internal import Resources
 package enum DrillView {
     package static func scenarios() -> [String] {
         DrillScenario.allCases.flatMap { scenario in
-            let live = scenario.isSafeLive ? "  Also with --live." : ""
+            let otherwise = scenario == .scaleDown ? "  With --live, only after scale-up." : ""
+            let live = scenario.isSafeLive ? "  Also with --live." : otherwise
             return ["\(scenario.rawValue)", "  \(scenario.explanation)\(live)"]
         }
     }
@@ -18,8 +19,8 @@ package enum DrillView {
         return String(repeating: " ", count: max(0, 7 - time.count)) + "\(time)  \(mark.text)\n"
     }
 
-    /// - Parameter page: The path of the HTML report.
-    package static func result(_ report: DrillReport, page: String, style: Style) -> [String] {
+    /// The measurements of each step. The last line is the verdict.
+    package static func result(_ report: DrillReport, style: Style) -> [String] {
         var lines = [""]
         for step in report.steps {
             lines += [style.paint(step.scenario.rawValue, .bold) + "  \(step.summary)"]
@@ -41,7 +42,7 @@ package enum DrillView {
         }
         lines += report.notes.isEmpty ? [] : report.notes + [""]
         let verdict = report.isPassed ? style.paint("Passed", .green) : style.paint("Failed", .red)
-        return lines + ["\(verdict) in \(Self.seconds(report.duration)). Report: \(page)"]
+        return lines + ["\(verdict) in \(Self.seconds(report.duration))."]
     }
 
     private static func objectives(_ step: DrillStepReport) -> TextTable {

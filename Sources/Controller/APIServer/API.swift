@@ -126,6 +126,7 @@ struct API: Sendable {
         if rest[0] == EtcdCluster.plural, target.subresource == "log" {
             return try await self.logs.respond(to: request, target)
         }
+        if rest[0] == EtcdDrill.plural, target.subresource == "output" { return try self.drillOutput(request, target) }
         do throws(StatusError) {
             return try await endpoint.respond(to: request, target)
         } catch {
@@ -134,6 +135,15 @@ struct API: Sendable {
             else { throw error }
             throw await self.explained(error, namespace, name)
         }
+    }
+
+    private func drillOutput(_ request: APIRequest, _ target: ResourcePath) throws(StatusError) -> APIResponse {
+        try QueryOption.check(request, .use)
+        let (namespace, name) = (target.namespace ?? "default", target.name ?? "")
+        guard let output = self.planner.output(ofDrill: .init(kind: EtcdDrill.kind, namespace: namespace, name: name)) else {
+            throw StatusError(404, "NotFound", "the controller has not run the drill \(quoted(name)) recently")
+        }
+        return try self.read(request, output)
     }
 
     /// What follows `/api/v1`: events, and the one namespace.

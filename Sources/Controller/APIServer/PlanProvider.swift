@@ -1,4 +1,5 @@
 public import Resources
+public import YAML
 
 /// Plans what the controller would do.
 public protocol PlanProvider: Sendable {
@@ -15,11 +16,15 @@ public protocol PlanProvider: Sendable {
 
     /// Looks at what there is to restore a cluster from, and changes nothing.
     func backups(of cluster: EtcdCluster) async throws -> BackupReport
+
+    /// The progress and the report of a drill that the controller runs or ran recently; nil for any other.
+    func output(ofDrill drill: ResourceIdentity) -> Node?
 }
 
 extension PlanProvider {
     public func catchUp() async {}
     public func refusal(of cluster: ResourceIdentity) async -> String? { nil }
+    public func output(ofDrill drill: ResourceIdentity) -> Node? { nil }
 }
 
 extension API {

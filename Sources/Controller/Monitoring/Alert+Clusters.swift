@@ -130,6 +130,11 @@ extension Alert {
             "Backups could not be verified for over a day, so it is unknown whether they can be restored.",
             advice: "Fix the cause that the condition names: the identity, the backup store or free space.",
             part: "BackupVerified"),
+        Alert(
+            "EtcdDrillFailed", "max by (namespace, cluster, drill) (quorate_drill_failed) == 1", minutes: 0, .warning,
+            "A scheduled drill missed its objectives, or could not start.",
+            advice: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}.",
+            part: "DrillFailed"),
         // A newer one may be good again before Prometheus asks. The disk is no better for that.
         Alert(
             "EtcdOldBackupDamaged",

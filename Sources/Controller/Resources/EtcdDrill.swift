@@ -29,11 +29,29 @@ public struct EtcdDrillSpec: Sendable, Hashable {
     public var suspend = false
     public var load = DrillLoad()
     public var objectives = DrillObjectives()
+    /// Where the copy runs. Nil for the cluster's runtime if that is pods, and otherwise for local processes.
+    package var runtime: DrillRuntime?
 
     public init(clusterRef: String, steps: [DrillScenario]) {
         self.clusterRef = clusterRef
         self.steps = steps
     }
+}
+
+/// Where the members of a drill's copy run.
+package enum DrillRuntime: String, Sendable, Hashable, CaseIterable {
+    /// As processes of the drill, with a controller of their own.
+    case local = "Local"
+    /// Where the cluster's members run, as a temporary cluster of the same controller.
+    case cluster = "Cluster"
+}
+
+extension EtcdCluster {
+    /// Marks a drill's temporary copy, which the controller deletes with its data. The value is the copy's own name, so a
+    /// cluster that is created from a copy's manifest under another name is not marked.
+    package static let drillCopyAnnotation = "quorate.dev/drill-copy"
+
+    package var isDrillCopy: Bool { self.metadata.annotations[Self.drillCopyAnnotation] == self.metadata.name }
 }
 
 /// What happens to the cluster.

@@ -2,7 +2,7 @@ public import Platform
 
 /// The controller's metrics. `/metrics`, the alerts and the manual know them from here.
 extension Metric {
-    public static let ofController: [Metric] = [.isLeader, .queueDepth, .reconcileDuration, .reconcileErrors]
+    public static let ofController: [Metric] = [.isLeader, .queueDepth, .reconcileDuration, .reconcileErrors, .drillFailed]
 
     /// Made of a cluster's object.
     public static let ofClusters = EtcdCluster.metrics.map(\.metric)
@@ -26,6 +26,9 @@ extension Metric {
         "quorate_reconcile_duration_seconds", .histogram, labels: ["kind"], "Duration of one reconciliation.")
     public static let reconcileErrors = Metric(
         "quorate_reconcile_errors_total", .counter, labels: ["kind"] + Self.cluster, "Reconciliations that failed.")
+    package static let drillFailed = Metric(
+        "quorate_drill_failed", .gauge, labels: Self.cluster + ["drill"],
+        "1 if the latest run of a scheduled drill failed or could not start.")
 
     // MARK: Clusters
 

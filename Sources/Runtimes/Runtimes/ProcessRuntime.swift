@@ -374,7 +374,7 @@ public actor ProcessRuntime: Runtime {
         guard let handle = try ProcessHandle(process.pid),
             try self.table.running(process.pid, on: directory.data) == process
         else { return }
-        for (signal, timeout) in [(SIGTERM, grace), (SIGKILL, .seconds(10))] {
+        for (signal, timeout) in [(SIGTERM, grace), (SIGKILL, .seconds(10))] where timeout > .zero {
             try handle.signal(signal)
             let deadline = self.clock.uptime() + timeout
             while !handle.hasEnded && self.clock.uptime() < deadline { try await self.pause(.milliseconds(10)) }

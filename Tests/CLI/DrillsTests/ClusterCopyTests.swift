@@ -25,15 +25,13 @@ import YAML
         var original = Self.original()
         original.spec.backup?.store = BackupStoreSpec()
         original.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd-backups")
-        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
-        let store = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }.cluster.spec.backup?.store
+        let store = original.localCopy(in: "/tmp/d", from: nil) { $0 }.cluster.spec.backup?.store
         #expect(store?.directory?.path == "/tmp/d/backups" && store?.s3 == nil)
     }
 
     /// Nothing of a copy may be where the original is.
     @Test func aCopySharesNothing() {
-        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
-        let (copy, notes) = Self.original().copy(forDrill: spec, in: "/tmp/d", from: "file:///s") { "/base/\($0)" }
+        let (copy, notes) = Self.original().localCopy(in: "/tmp/d", from: "file:///s") { "/base/\($0)" }
         #expect(copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
         #expect(copy.spec.backup?.store.directory?.path == "/tmp/d/backups")
         #expect(copy.spec.bootstrap?.restore?.from == "file:///s")
@@ -52,18 +50,65 @@ import YAML
         case .hosts: original.spec.runtime.hosts = HostsSpec()
         case .pods: original.spec.runtime.kubernetes = KubernetesRuntimeSpec()
         }
-        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp])
-        let (copy, notes) = original.copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
+        let (copy, notes) = original.localCopy(in: "/tmp/d", from: nil) { $0 }
         #expect(copy.spec.runtime.kind == .processes && copy.spec.runtime.process.dataDirectory == "/tmp/d/data")
         #expect(notes.contains { $0.contains("processes on one host") } == (kind != .processes))
     }
 
-    @Test func goingBackToAMomentNeedsAnArchive() {
-        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.restore])
-        let (copy, notes) = Self.original().copy(forDrill: spec, in: "/tmp/d", from: nil) { $0 }
-        #expect(copy.spec.backup?.archive != nil)
-        #expect(copy.spec.bootstrap == nil)
-        #expect(notes.count == 1)
+    @Test("A copy in pods has the original's storage, image and Secrets, and is in none of its Services")
+    func runtimeCopy() throws {
+        let text = """
+            {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "orders", "namespace": "shop"},
+             "spec": {"tls": {}, "auth": {"rootPasswordSecret": {"name": "root"}},
+              "backup": {"store": {"s3": {"bucket": "real"}}, "sharedWith": ["other"]},
+              "runtime": {"kubernetes": {"image": "etcd:1", "storage": {"class": "fast"}, "labels": {"app": "db"},
+               "clientService": {"type": "LoadBalancer"},
+               "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+                {"topologyKey": "host", "labelSelector": {"matchLabels": {"app": "db"}}},
+                {"topologyKey": "host", "labelSelector": {"matchLabels": {"app": "batch"}}}]}}}}}}
+            """
+        let original = try EtcdCluster(json: Array(text.utf8))
+        var copy = original.runtimeCopy(suffix: "a1", store: "/stores/shop", from: "s3://real/x") { $0 }.cluster
+        let pods = try #require(copy.spec.runtime.kubernetes)
+        #expect(copy.metadata.name == "orders-drill-a1" && copy.metadata.namespace == "shop")
+        #expect(pods.image == "etcd:1" && pods.storage.storageClass == "fast")
+        #expect(copy.spec.tls != nil && copy.spec.auth == original.spec.auth)
+        #expect(pods.labels.isEmpty && pods.clientService.type == .clusterIP)
+        let affinity = try #require(pods.affinity?.json)
+        #expect(affinity.contains("orders-drill-a1") && affinity.contains("batch") && !affinity.contains(#""db""#))
+        #expect(copy.spec.backup?.store.s3 == nil && copy.spec.backup?.sharedWith == [])
+        #expect(copy.spec.deletionPolicy == .delete && copy.isDrillCopy && !original.isDrillCopy)
+        copy.metadata.name = "kept"
+        #expect(!copy.isDrillCopy)
+    }
+}
+
+@Suite struct DrillPreconditionTests {
+    private static func failure(_ steps: [DrillScenario], on cluster: EtcdCluster, isLive: Bool) -> DrillError? {
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: steps)
+        do throws(DrillError) { try spec.check(on: cluster, isLive: isLive) } catch { return error }
+        return nil
+    }
+
+    @Test("The restore drill fails for a cluster without a WAL archive")
+    func restoreNeedsArchive() {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        #expect(Self.failure([.restore], on: cluster, isLive: false)?.code == .failed)
+        cluster.spec.backup = BackupSpec()
+        #expect(Self.failure([.restore], on: cluster, isLive: false)?.code == .failed)
+        cluster.spec.backup?.archive = ArchiveSpec()
+        #expect(Self.failure([.restore], on: cluster, isLive: false) == nil)
+    }
+
+    @Test("A live drill never scales below the original size")
+    func liveScaleDown() {
+        let cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        func isRisky(_ steps: DrillScenario...) -> Bool {
+            Self.failure(steps, on: cluster, isLive: true)?.message.contains("could cost") == true
+        }
+        #expect(isRisky(.scaleDown) && isRisky(.scaleUp, .scaleDown, .scaleDown) && !isRisky(.scaleUp, .scaleDown))
+        let spec = EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp, .leaderLoss, .scaleUp, .scaleDown])
+        #expect(spec.liveSteps == [.scaleUp, .scaleDown, .leaderLoss, .scaleUp, .scaleDown])
     }
 }
 

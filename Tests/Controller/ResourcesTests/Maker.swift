@@ -460,6 +460,7 @@ struct Maker {
         drill.spec.schedule = self.maybe { _ in "0 4 * * 1" }
         drill.spec.timeZone = self.maybe { _ in "Asia/Kolkata" }
         drill.spec.suspend = self.pick([true, false])
+        drill.spec.runtime = self.maybe { $0.pick(DrillRuntime.allCases) }
         drill.spec.load.writes = self.pick([1, 100, 10_000])
         drill.spec.load.reads = self.pick([1, 100, 10_000])
         drill.spec.load.clients = self.pick([1, 256])

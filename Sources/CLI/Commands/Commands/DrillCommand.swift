@@ -2,7 +2,6 @@ internal import ArgumentParser
 internal import Domain
 internal import Drills
 internal import Glibc
-internal import Pages
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -28,7 +27,8 @@ struct DrillCommand: AsyncParsableCommand {
               quorate drill scale-up -f examples/orders.yaml
               quorate drill leader-loss quorum-loss orders
               quorate drill -f examples/drill.yaml
-              quorate drill leader-loss orders --live
+              quorate drill scale-up restore orders --runtime cluster
+              quorate drill scale-up scale-down leader-loss orders --live
             """)
 
     @Argument(
@@ -46,6 +46,20 @@ struct DrillCommand: AsyncParsableCommand {
 
     @Flag(name: .long, help: "Run on the cluster itself, not on a copy. Refused if data or quorum could be lost.")
     var live = false
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Where the copy runs: on the cluster's own runtime, or as processes on this host.",
+            discussion: "The default is cluster for pods, and otherwise local.", valueName: "cluster|local"),
+        completion: .list(["cluster", "local"]),
+        transform: { text in
+            guard let runtime = DrillRuntime.allCases.first(where: { $0.rawValue.lowercased() == text.lowercased() }) else {
+                throw ValidationError("use cluster or local")
+            }
+            return runtime
+        })
+    var runtime: DrillRuntime?
 
     @Flag(name: [.short, .long], help: "Do not ask for confirmation before a live drill.")
     var yes = false
@@ -66,6 +80,7 @@ struct DrillCommand: AsyncParsableCommand {
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
+        guard !self.live || self.runtime == nil else { throw ValidationError("--live makes no copy: remove --runtime.") }
         guard !self.list, self.scheduled == nil else { return }
         guard !self.words.isEmpty || !self.files.isEmpty else {
             throw ValidationError(
@@ -73,66 +88,82 @@ struct DrillCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    mutating func run() async throws {
         let output = Output.standard()
         if self.list { return output.print(DrillView.scenarios()) }
-        let order = try await self.order()
-        let (disk, clock) = (RealDisk(), SystemClock())
-        let record = await DrillRecord.begin(
-            order.spec, template: self.scheduled, server: try self.server.address(), at: clock.now())
-        let note: @Sendable (String) -> Void = { Terminal.write($0, to: STDERR_FILENO) }
-        let report: DrillReport
-        do {
-            report =
-                self.live
-                ? try await self.holdLive(order, note)
-                : try await DrillCopy.hold(order, server: self.server, disk: disk, note: note)
-        } catch {
-            let drill = (error as? DrillError).map { CommandError($0.code == .refused ? .unsafe : .failed, $0.message) }
-            if (drill ?? error as? CommandError)?.status == .unsafe {
-                await record?.remove("\(drill ?? error)", at: clock.now())
-            } else {
-                await record?.fail("\(error)", at: clock.now())
-            }
-            throw drill ?? error
-        }
-        let path: String
-        do {
-            path = try self.write(report, disk)
-        } catch {
-            let reason = "\(report.sentence) Its report could not be written: \(error)"
-            await record?.fail(reason, at: clock.now())
-            throw CommandError(.failed, reason)
-        }
-        await record?.end(report, page: absolutePath(path), at: clock.now())
+        var order = try await self.order()
+        order.spec.runtime = self.runtime ?? order.spec.runtime
+        self.server.namespace = self.server.namespace ?? order.namespace
+        let cluster = try await self.cluster(of: order)
+        do throws(DrillError) { try order.spec.check(on: cluster, isLive: self.live) } catch { throw CommandError(error) }
+        if self.live { try self.confirm(order.spec, cluster) }
+        let result =
+            order.spec.needsController(for: cluster, isLive: self.live)
+            ? try await self.runOnController(order.spec) : try await self.runHere(order, on: cluster, output.terminal.style)
         if self.json {
-            output.print(report.document)
+            output.print(result.outcome.document)
         } else {
-            output.print(DrillView.result(report, page: path, style: output.terminal.style))
+            let lines = result.outcome.summary
+            output.print(Array(lines.dropLast()) + ["\(lines.last ?? "") Report: \(result.path)"])
         }
-        if !report.isPassed { throw CommandError.quietly(.failed) }
+        if !result.outcome.isPassed { throw CommandError.quietly(.failed) }
     }
 }
 
 extension DrillCommand {
     private func order() async throws -> DrillRequest {
-        guard let scheduled else { return try DrillRequest.read(words: self.words, files: self.files) }
+        guard let scheduled else {
+            var order = try DrillRequest.read(words: self.words, files: self.files)
+            // A cluster in a file needs no controller.
+            if order.cluster != nil, order.spec.runtime == nil { order.spec.runtime = .local }
+            return order
+        }
         let drill = try await ControllerClient.with(self.server.address()) { client in
             try await client.get(EtcdDrill.self, scheduled)
         }
         return DrillRequest(spec: drill.spec)
     }
 
-    /// Writes the page.
-    /// - Returns: Its path.
-    private func write(_ report: DrillReport, _ disk: RealDisk) throws -> String {
-        let steps = report.steps.map(\.scenario.rawValue).joined(separator: "-")
-        let path = self.report ?? "drills/\(report.cluster)-\(steps.prefix(60))-\(report.startedAt.namePart).html"
-        if self.report == nil { try disk.makeDirectory("drills") }
-        let file = try disk.open(path, .create)
-        try file.truncate(to: 0)
-        try file.write(Pages.report(json: report.document.json()), at: 0)
-        try file.close()
-        return path
+    private func cluster(of order: DrillRequest) async throws -> EtcdCluster {
+        if let cluster = order.cluster, !self.live, order.spec.runtime == .local { return cluster }
+        return try await ControllerClient.with(self.server.address()) { client in
+            try await client.get(EtcdCluster.self, order.spec.clusterRef)
+        }
+    }
+
+    /// Runs the drill in this process, and records it with the controller, if one knows the cluster.
+    /// - Returns: The outcome, and the path of its HTML report.
+    private func runHere(
+        _ order: DrillRequest, on cluster: EtcdCluster, _ style: Style
+    ) async throws -> (outcome: DrillOutcome, path: String) {
+        let (address, clock) = (try self.server.address(), SystemClock())
+        let record = try? await DrillRecord.create(
+            order.spec, template: self.scheduled, target: nil, server: address, at: clock.now())
+        try? await record?.begin(at: clock.now())
+        let note: @Sendable (String) -> Void = { Terminal.write($0, to: STDERR_FILENO) }
+        do {
+            let report =
+                self.live
+                ? try await self.runLive(order.spec, on: cluster, note)
+                : try await DrillCopy.hold(order, on: cluster, disk: RealDisk(), note: note)
+            let outcome = DrillOutcome(report, style: style)
+            let path = try outcome.write(to: self.report, or: "drills")
+            await record?.end(report, page: absolutePath(path), at: clock.now())
+            return (outcome, path)
+        } catch {
+            let failure: any Error = (error as? DrillError).map { CommandError($0) } ?? error
+            if (failure as? CommandError)?.status == .unsafe {
+                await record?.remove("\(failure)", at: clock.now())
+            } else {
+                await record?.fail("\(failure)", at: clock.now())
+            }
+            throw failure
+        }
+    }
+}
+
+extension CommandError {
+    fileprivate init(_ error: DrillError) {
+        self.init(error.code == .refused ? .unsafe : .failed, error.message)
     }
 }

@@ -21,6 +21,7 @@ internal import ServiceLifecycle
 internal import Synchronization
 internal import UnixSignals
 internal import WALArchive
+internal import YAML
 
 /// Puts the controller together and runs it until it is told to stop.
 enum Controller {
@@ -36,6 +37,7 @@ enum Controller {
         let listeners = try self.listeners(options, deployment?.consoleKey, disk, log)
         let memory = try await self.memory(options, deployment, connector, clock, log)
         let registry = MetricsRegistry()
+        let metrics = ControllerMetrics(registry)
         let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
         let hosts = self.hosts(options, machines, memory.client, disk, clock, log)
         let authorities = ClusterAuthorities(
@@ -52,17 +54,18 @@ enum Controller {
         let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, clock, archives, authorities)
         let controller = ClusterController(
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
-            zones: { Zones(disk: disk).rules($0) }, metrics: ControllerMetrics(registry), log: log)
+            zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
         let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
-        let drills = DrillSchedules(
-            server: listeners.inner, logDirectory: options.dataDirectory, workingDirectory: options.baseDirectory, clock: clock,
-            zones: { Zones(disk: disk).rules($0) }, log: log)
+        let runner = DrillRunner(
+            directory: options.baseDirectory, dataDirectory: absolutePath(options.dataDirectory), runtime: runtime,
+            authorities: authorities, clock: clock)
+        let drills = DrillSchedules(server: listeners.inner, runner: runner, metrics: metrics.drills, log: log)
         let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
         let news = ServiceNotifier(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
         var services: [any Service] = listeners.all.map { listener in
             APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
-                planner: Plans(ObjectReader(memory.client), observer, files, clock, disk, options, archives: everywhere),
+                planner: Plans(ObjectReader(memory.client), observer, files, clock, options, runner, archives: everywhere),
                 authorities: authorities, undeleter: executor,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
@@ -81,9 +84,7 @@ enum Controller {
                         async let hosts: Void = hosts.lead(objects, term: term)
                         async let pods: Void? = pods?.lead(objects, term: term)
                         await files.follow(objects)
-                        await drills
-                        await hosts
-                        await pods
+                        _ = await (drills, hosts, pods)
                     }
                     await tended
                     await archives.end(sendingFor: self.archiveFlushTimeout)
@@ -367,17 +368,19 @@ private struct Plans: PlanProvider {
     private let plans: ClusterPlans
     private let files: SpecFiles
     private let archives: any Disk
+    private let drills: DrillOutputs
 
     /// - Parameter archives: Reads by path what is in any backup store.
     init(
-        _ objects: ObjectReader, _ observer: LiveObserver, _ files: SpecFiles, _ clock: SystemClock, _ disk: RealDisk,
-        _ options: RunOptions, archives: any Disk
+        _ objects: ObjectReader, _ observer: LiveObserver, _ files: SpecFiles, _ clock: SystemClock, _ options: RunOptions,
+        _ drills: DrillRunner, archives: any Disk
     ) {
+        self.drills = drills.outputs
         self.files = files
         self.archives = archives
         self.plans = ClusterPlans(
             objects: objects, observer: observer, clock: clock, baseDirectory: options.baseDirectory,
-            zones: { Zones(disk: disk).rules($0) })
+            zones: { Zones(disk: RealDisk()).rules($0) })
     }
 
     func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec?) async throws -> Plan {
@@ -385,6 +388,7 @@ private struct Plans: PlanProvider {
         return try await self.plans.plan(for: cluster, proposed: proposed)
     }
 
+    func output(ofDrill drill: ResourceIdentity) -> Node? { self.drills.output(of: drill)?.document }
     func catchUp() async { await self.files.catchUp() }
     func refusal(of cluster: ResourceIdentity) async -> String? { await self.files.refusal(of: cluster) }
     func backups(of cluster: EtcdCluster) async throws -> BackupReport {

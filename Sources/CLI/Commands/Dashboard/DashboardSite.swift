@@ -118,9 +118,9 @@ struct DashboardSite: Sendable {
         }
         guard let path else { return Self.text(.notFound, "\(drill) has no report yet.") }
         var status = stat()
-        guard path.hasSuffix(".html"), unsafe lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
-            let page = try? InputFile.read(path)
-        else { return Self.text(.notFound, "The report is not an HTML file on this host: \(path)") }
+        let isHere = unsafe path.hasSuffix(".html") && lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+        let found = isHere ? try? InputFile.read(path) : try? await self.client.output(ofDrill: drill)?.outcome?.page
+        guard let page = found else { return Self.text(.notFound, "The report is not an HTML file on this host: \(path)") }
         // Its scripts draw it. They can neither ask for anything nor read what this address has.
         let policy = """
             sandbox allow-scripts allow-modals; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'

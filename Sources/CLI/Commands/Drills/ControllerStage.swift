@@ -1,27 +1,48 @@
+internal import ClusterState
 internal import Domain
 internal import Drills
 internal import EtcdAPI
 internal import Glibc
 internal import Platform
+internal import Rendering
 internal import Resources
 internal import Runtimes
 internal import YAML
 
-/// A cluster of a running controller, on this machine.
+/// A cluster of a running controller, as a drill acts on it.
 struct ControllerStage: DrillStage {
     let client: ControllerClient
     let name: String
     let clock: any WallClock
     let disk: RealDisk
     let members: DrillConnector
-    /// The directory of the copy that this is; nil for a cluster that people use.
+    /// The directory of a local copy; nil for any other cluster.
     let directory: DrillDirectory?
+    /// Injects faults if the drill runs inside the controller. Without it, members must be processes of this host.
+    var runtime: (any Runtime)?
 
     /// How long the controller may be out of reach before the drill is given up.
     private static let timeout: Duration = .seconds(20)
     private static let longestRestore: Duration = .seconds(900)
 
     var connector: any EtcdConnector { self.members }
+
+    /// Runs a drill, and closes its connections to the members.
+    /// - Parameter note: Receives progress, line by line.
+    func run(
+        _ spec: EtcdDrillSpec, isCopy: Bool, source: String, note: @escaping @Sendable (String) -> Void
+    ) async throws -> DrillReport {
+        let seed = UInt64(truncatingIfNeeded: self.clock.now().nanoseconds)
+        let drill = Drill(spec, on: self, isCopy: isCopy, clock: self.clock, seed: seed) { note(DrillView.line($0)) }
+        do {
+            let report = try await drill.run(source: source)
+            await self.members.close()
+            return report
+        } catch {
+            await self.members.close()
+            throw error
+        }
+    }
 
     func cluster() async throws -> EtcdCluster {
         let start = self.clock.uptime()
@@ -85,6 +106,9 @@ struct ControllerStage: DrillStage {
     }
 
     func signal(_ signal: MemberSignal, to member: MemberStatus) async throws {
+        if let runtime, signal == .kill {
+            return try await runtime.stop(member.name, of: ClusterPaths(try await self.cluster()).cluster, grace: .zero)
+        }
         let number =
             switch signal {
             case .kill: SIGKILL
@@ -95,6 +119,18 @@ struct ControllerStage: DrillStage {
     }
 
     func loseDisk(of member: MemberStatus) async throws {
+        if let runtime, case let cluster = try await self.cluster(), cluster.isDrillCopy {
+            // The controller restarts a killed member, and the data of one that runs cannot be moved.
+            for attempt in 1... {
+                try await self.signal(.kill, to: member)
+                do throws(RuntimeError) {
+                    _ = try await runtime.retire(member.name, of: ClusterPaths(cluster).cluster, label: "drill")
+                    return
+                } catch {
+                    guard error.code == .refused, attempt < 5 else { throw error }
+                }
+            }
+        }
         guard let directory, member.dataDirectory.hasPrefix(directory.path + "/") else {
             throw DrillError(.refused, "\(member.dataDirectory) does not belong to a copy: a drill never removes data in use")
         }

@@ -16,10 +16,15 @@ final class DrillConnector: EtcdConnector {
     }
 
     private let base: any EtcdConnector
+    private let authorities: (any CertificateReader)?
     private let known = Mutex<Known?>(nil)
     private let pair = KeyPair()
 
-    init(_ base: any EtcdConnector) { self.base = base }
+    /// - Parameter authorities: Reads Secrets too. Only the controller has them.
+    init(_ base: any EtcdConnector, authorities: (any CertificateReader)? = nil) {
+        self.base = base
+        self.authorities = authorities
+    }
 
     func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
         self.base.connect(to: endpoints, timeout: timeout, as: credentials ?? self.known.withLock { $0?.credentials })
@@ -29,7 +34,7 @@ final class DrillConnector: EtcdConnector {
 
     /// Sees to it that members let the drill's clients in.
     func prepare(for cluster: EtcdCluster, _ client: ControllerClient, now: Timestamp) async throws {
-        let user = try Self.login(for: cluster)
+        let user = try await self.login(for: cluster)
         guard let tls = cluster.spec.tls, cluster.status.tls?.authorities.isEmpty == false || tls.client != nil else {
             guard let user else { return }
             let login = ClientCredentials(certificate: nil, key: nil, authorities: nil, user: user)
@@ -37,7 +42,10 @@ final class DrillConnector: EtcdConnector {
         }
         guard self.known.withLock({ $0.map { $0.renewAt <= now } ?? true }) else { return }
         var fresh: ClientCredentials
-        if let files = tls.client {
+        let files = tls.client.map(ClusterPaths(cluster).absolute)
+        if let files, let authorities {
+            fresh = try await authorities.credentials(from: files)
+        } else if let files {
             func text(_ path: String) throws(CommandError) -> String {
                 String(decoding: try InputFile.read(path), as: UTF8.self)
             }
@@ -55,7 +63,12 @@ final class DrillConnector: EtcdConnector {
     }
 
     /// A drill's clients come as root, who may write its keys.
-    private static func login(for cluster: EtcdCluster) throws -> UserLogin? {
+    private func login(for cluster: EtcdCluster) async throws -> UserLogin? {
+        if let user = self.known.withLock({ $0?.credentials.user }) { return user }
+        if let authorities, cluster.spec.auth != nil {
+            let password = try await authorities.rootPasswords(of: cluster).wanted.get()
+            return UserLogin(name: "root", password: password, cluster: cluster.storeKey)
+        }
         let places = ClusterPaths(cluster)
         let file = cluster.spec.auth.map { places.rootPasswordFile($0) } ?? places.adopted?.passwordFile
         guard let path = file else { return nil }

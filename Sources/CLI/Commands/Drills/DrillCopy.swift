@@ -12,7 +12,7 @@ internal import Resources
 /// Holds drills on copies of clusters: in a directory of its own, with a controller of its own.
 enum DrillCopy {
     /// Where a copy's data comes from.
-    private struct Source {
+    struct Source {
         var uri: String?
         /// In words.
         var text: String
@@ -21,14 +21,16 @@ enum DrillCopy {
 
     /// - Parameter note: Receives progress, line by line.
     static func hold(
-        _ order: DrillRequest, server: ServerOptions, disk: RealDisk, note: @escaping @Sendable (String) -> Void
+        _ order: DrillRequest, on cluster: EtcdCluster, disk: RealDisk, note: @escaping @Sendable (String) -> Void
     ) async throws -> DrillReport {
-        let (cluster, source) = try await self.original(order, server, disk)
+        let source = order.cluster == nil ? try self.source(of: cluster) : try await self.newestSnapshot(of: cluster, disk)
+        let base = cluster.metadata.annotations[baseDirectoryAnnotation] ?? ProcessEnvironment.currentDirectory
         let directory = try DrillDirectory.make(on: disk)
         do {
-            let (copy, notes) = cluster.copy(
-                forDrill: order.spec, in: directory.path, from: source.uri, resolve: { absolutePath($0) })
-            try self.requireSpace(for: source.sizeBytes, cluster.spec.replicas, in: directory.path)
+            let (copy, notes) = cluster.localCopy(in: directory.path, from: source.uri) { absolutePath($0, from: base) }
+            try self.requireSpace(
+                for: source.sizeBytes, members: cluster.spec.replicas + 2, in: directory.path,
+                remedy: "set TMPDIR to another directory")
             note("Creating a copy of \(cluster.metadata.name) in \(directory.path). \(source.text)\n")
             try ControllerStage.write(copy, to: directory.spec, disk)
             var report = try await self.withController(in: directory) {
@@ -48,35 +50,26 @@ enum DrillCopy {
     }
 
     /// Refuses where the copy could fill the disk, which may be that of members that people use.
-    private static func requireSpace(for snapshot: Int64, _ replicas: Int, in path: String) throws(CommandError) {
-        // Each member has the snapshot, its log, and what a drill adds to both; a scale-up adds two members.
-        let need = Int64(replicas + 2) * (snapshot * 4 + 128 << 20)
+    /// - Parameter members: How many members may have their data there. A scale-up adds two.
+    static func requireSpace(for snapshot: Int64, members: Int, in path: String, remedy: String) throws(CommandError) {
+        // Each member has the snapshot, its log, and what a drill adds to both.
+        let need = Int64(members) * (snapshot * 4 + 128 << 20)
         guard let free = freeBytes(at: path), free < need else { return }
         throw CommandError(
             .unsafe,
-            "\(path) has \(Human.bytes(free)) free, but the copy may need \(Human.bytes(need)); set TMPDIR to "
-                + "another directory")
+            "\(path) has \(Human.bytes(free)) free, but the copy may need \(Human.bytes(need)); \(remedy)")
     }
 
     private static func drill(
         _ order: DrillRequest, _ directory: DrillDirectory, _ source: String, _ disk: RealDisk,
         _ note: @escaping @Sendable (String) -> Void
     ) async throws -> DrillReport {
-        let clock = SystemClock()
-        let members = DrillConnector(GRPCConnector())
-        return try await ControllerClient.with(ServerAddress(directory.socket)) { client in
+        try await ControllerClient.with(ServerAddress(directory.socket)) { client in
             let stage = ControllerStage(
-                client: client, name: order.spec.clusterRef, clock: clock, disk: disk, members: members, directory: directory)
-            let seed = UInt64(truncatingIfNeeded: clock.now().nanoseconds)
-            let drill = Drill(order.spec, on: stage, isCopy: true, clock: clock, seed: seed) { note(DrillView.line($0)) }
-            do {
-                let report = try await drill.run(source: source)
-                await members.close()
-                return report
-            } catch {
-                await members.close()
-                throw error
-            }
+                client: client, name: order.spec.clusterRef, clock: SystemClock(), disk: disk,
+                members: DrillConnector(GRPCConnector()), directory: directory)
+            return try await stage.run(
+                order.spec, isCopy: true, source: "The copy ran as local processes. \(source)", note: note)
         }
     }
 
@@ -108,17 +101,11 @@ enum DrillCopy {
 
     // MARK: The original
 
-    private static func original(
-        _ order: DrillRequest, _ server: ServerOptions, _ disk: RealDisk
-    ) async throws -> (EtcdCluster, Source) {
-        if let cluster = order.cluster { return (cluster, try await self.newestSnapshot(of: cluster, disk)) }
-        let cluster = try await ControllerClient.with(server.address()) { client in
-            try await client.get(EtcdCluster.self, order.spec.clusterRef)
-        }
-        // The copy's controller reads the snapshot with what the spec says of its bucket.
+    /// The newest snapshot of a cluster that a controller manages.
+    static func source(of cluster: EtcdCluster) throws -> Source {
+        // The snapshot is read by its URI, with the endpoint and credentials of the store that was opened for it.
         if ClusterPaths(cluster).backups.isInBucket { _ = try BackupStoreCache.shared.files(of: ClusterPaths(cluster).backups) }
-        let newest = cluster.status.backup.lastSnapshot
-        return (cluster, self.source(newest.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) }))
+        return self.source(cluster.status.backup.lastSnapshot.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) })
     }
 
     /// In the store that the spec names, as seen from here.

@@ -4,24 +4,30 @@ internal import Resources
 
 /// What a controller keeps of a drill: an object for each run, and the result in the one that has the schedule.
 struct DrillRecord: Sendable {
-    private let server: ServerAddress
-    private let name: String
+    let server: ServerAddress
+    let name: String
     /// The drill with the schedule that this run is of.
-    private let template: String?
+    let template: String?
 
-    /// - Returns: Nil where no controller knows the cluster: then there is nobody to tell.
-    static func begin(_ spec: EtcdDrillSpec, template: String?, server: ServerAddress, at now: Timestamp) async -> DrillRecord?
-    {
-        try? await ControllerClient.with(server) { client in
-            _ = try await client.get(EtcdCluster.self, spec.clusterRef)
-            var spec = spec
-            spec.schedule = nil
-            spec.timeZone = nil
-            spec.suspend = false
-            let run = try await client.create(
-                EtcdDrill(metadata: ObjectMeta(name: ""), spec: spec), for: template ?? spec.clusterRef, at: now)
-            let record = DrillRecord(server: server, name: run.metadata.name, template: template)
-            try await record.update(client) { status in
+    /// Creates the object of a run.
+    /// - Parameter target: What the controller is to run it on; nil if the caller runs it.
+    static func create(
+        _ spec: EtcdDrillSpec, template: String?, target: EtcdDrill.Target?, server: ServerAddress, at now: Timestamp
+    ) async throws -> DrillRecord {
+        var run = EtcdDrill(metadata: ObjectMeta(name: ""), spec: spec)
+        run.spec.schedule = nil
+        run.spec.timeZone = nil
+        run.spec.suspend = false
+        run.requestedTarget = target
+        let created = try await ControllerClient.with(server) {
+            try await $0.create(run, for: template ?? spec.clusterRef, at: now)
+        }
+        return DrillRecord(server: server, name: created.metadata.name, template: template)
+    }
+
+    func begin(at now: Timestamp) async throws {
+        try await ControllerClient.with(self.server) { client in
+            try await self.update(client) { status in
                 status.phase = .running
                 status.startedAt = now
                 status.message = "It is running."
@@ -29,11 +35,10 @@ struct DrillRecord: Sendable {
                 status.report = nil
                 status.completedAt = nil
             }
-            return record
         }
     }
 
-    func end(_ report: DrillReport, page: String, at now: Timestamp) async {
+    func end(_ report: DrillReport, page: String?, at now: Timestamp) async {
         await self.end(at: now) { status in
             status.phase = report.isPassed ? .passed : .failed
             status.message = report.sentence

@@ -6,6 +6,8 @@ struct DrillRequest: Sendable {
     var spec: EtcdDrillSpec
     /// The cluster's spec, where a file has it; else a controller is asked.
     var cluster: EtcdCluster?
+    /// The namespace of the drill in a file, unless that is `default`.
+    var namespace: String?
 
     /// - Parameters:
     ///   - words: Scenarios, and at most one name of a cluster.
@@ -47,6 +49,7 @@ struct DrillRequest: Sendable {
                 .usage,
                 "the files have no cluster \"\(name)\", only \(found); if \"\(name)\" is meant as a scenario, see --list")
         }
-        return DrillRequest(spec: spec, cluster: cluster)
+        let namespace = drills.first?.metadata.namespace
+        return DrillRequest(spec: spec, cluster: cluster, namespace: namespace == "default" ? nil : namespace)
     }
 }

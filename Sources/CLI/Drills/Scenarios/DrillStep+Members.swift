@@ -12,25 +12,12 @@ extension DrillStep {
                     + "; \(self.cluster.metadata.name) has \(before)")
         }
         let summary = "The cluster is scaled from \(before) to \(after) members."
-        let done: (start: Duration, recovery: Duration?)
-        do {
-            done = try await self.scale(to: after, summary)
-        } catch {
-            // The drill was ended: that must not end the way back.
-            if !self.isCopy { try? await Task { try await self.stage.change { $0.replicas = before } }.value }
-            throw error
-        }
-        // On a copy the next step goes on from here.
-        if !self.isCopy { _ = try await self.scale(to: before, "The cluster is scaled back to its original size, \(before).") }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
-    }
-
-    private func scale(to replicas: Int, _ text: String) async throws -> (start: Duration, recovery: Duration?) {
-        try await self.disturb(.change, text) {
-            try await self.stage.change { $0.replicas = replicas }
+        let done = try await self.disturb(.change, summary) {
+            try await self.stage.change { $0.replicas = after }
         } until: {
-            $0.spec.replicas == replicas
+            $0.spec.replicas == after
         }
+        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     func loseLeader() async throws -> Course {

@@ -76,7 +76,7 @@ extension DrillStep {
 
     func changeEngine() async throws -> Course {
         let engine: EngineType = self.cluster.spec.engine.kind == .native ? .etcd : .native
-        let summary = "The cluster is scaled from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue) members."
+        let summary = "The engine is changed from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue)."
         let done = try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 spec.engine.type = engine

@@ -14,6 +14,8 @@ struct DrillStep: Sendable {
     /// How long the cluster may take to recover before the drill gives up.
     let timeout: Duration
     let isCopy: Bool
+    /// The size of the cluster before the drill. A live scale-down returns to it.
+    let originalReplicas: Int
 
     /// What a scenario did.
     struct Course {
@@ -28,7 +30,7 @@ struct DrillStep: Sendable {
         let course =
             switch self.scenario {
             case .scaleUp: try await self.scale(by: 2)
-            case .scaleDown: try await self.scale(by: -2)
+            case .scaleDown: try await self.scale(by: self.isCopy ? -2 : self.originalReplicas - self.cluster.spec.replicas)
             case .memberLoss: try await self.loseMembers()
             case .leaderLoss: try await self.loseLeader()
             case .diskLoss: try await self.loseDisk()

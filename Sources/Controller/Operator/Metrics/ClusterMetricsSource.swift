@@ -30,6 +30,8 @@ final class ClusterMetricsSource: Sendable {
 
     /// Takes what was seen of a cluster.
     func show(_ cluster: EtcdCluster, _ histories: [String: MetricsHistory] = [:]) {
+        // A drill breaks its copy on purpose, which must not raise alerts.
+        guard !cluster.isDrillCopy else { return }
         let name = Name(namespace: cluster.metadata.namespace, name: cluster.metadata.name)
         let metrics = histories.compactMapValues(\.latest)
         self.seen.withLock { seen in

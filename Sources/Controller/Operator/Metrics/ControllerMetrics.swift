@@ -10,11 +10,13 @@ public struct ControllerMetrics: Sendable {
     let isLeader: Gauge
     /// Has what is known of clusters, too.
     let registry: MetricsRegistry
+    package let drills = DrillMetrics()
 
     public init(_ registry: MetricsRegistry) {
         self.registry = registry
         self.reconcileDuration = registry.histogram(.reconcileDuration)
         self.queueDepth = registry.gauge(.queueDepth)
         self.isLeader = registry.gauge(.isLeader)
+        registry.add { [drills = self.drills] in [drills.read()] }
     }
 }

@@ -1,8 +1,8 @@
-internal import YAML
+package import YAML
 
 /// A part of a pod that stands in a spec as Kubernetes has it, such as `affinity`.
 public struct PodPart: Sendable, Hashable {
-    let node: Node
+    package var node: Node
 
     /// Compact, with sorted keys: equal parts give equal texts.
     public var json: String { String(decoding: self.node.json(), as: UTF8.self) }

@@ -31,7 +31,11 @@ extension EtcdDrillSpec: Fielded {
                 + "with quorate drill -f FILE.")
         list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
-        list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
+        list.field("suspend", &self.suspend, .bool, "While true, no scheduled drills run.")
+        list.field(
+            "runtime", &self.runtime, .choice,
+            "Where the copy runs: Cluster for the cluster's own runtime, or Local for processes on the drill's host. The "
+                + "default is Cluster for pods, and otherwise Local.")
         list.field("load", &self.load, .object, "The client load during the drill.")
         list.field("objectives", &self.objectives, .object, "The objectives that each step must meet.")
     }

@@ -198,3 +198,14 @@ tests:
     eval_time: 1505m
     exp_samples:
     - {labels: "{alertname='EtcdBackupUnverified',namespace='shop',cluster='BackupUnverified'}", value: 1}
+# A scheduled drill fails.
+- interval: 1m
+  input_series:
+  - {series: "quorate_leader{instance='a'}", values: "1+0x5"}
+  - {series: "quorate_drill_failed{namespace='shop',cluster='DrillFailed',drill='weekly'}", values: "0 1+0x4"}
+  - {series: "quorate_drill_failed{namespace='shop',cluster='fine',drill='weekly'}", values: "1 0+0x4"}
+  promql_expr_test:
+  - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
+    eval_time: 5m
+    exp_samples:
+    - {labels: "{alertname='EtcdDrillFailed',namespace='shop',cluster='DrillFailed'}", value: 1}

@@ -1,0 +1,59 @@
+internal import Domain
+package import Resources
+
+extension EtcdDrillSpec {
+    /// The steps of a live drill: each scale-up is followed by a scale-down to the original size.
+    package var liveSteps: [DrillScenario] {
+        self.steps.filter { $0 != .scaleDown }.flatMap { $0 == .scaleUp ? [$0, .scaleDown] : [$0] }
+    }
+
+    /// Whether the cluster's controller must run the drill, because only it reaches the runtime and has the credentials.
+    package func needsController(for cluster: EtcdCluster, isLive: Bool) -> Bool {
+        let kind = cluster.spec.runtime.kind
+        if isLive { return kind != .processes }
+        return self.runtime.map { $0 == .cluster } ?? (kind == .pods)
+    }
+
+    /// Checks what can be known before anything is started.
+    /// - Throws: `refused` if the drill would be unsafe or cannot run there, and `failed` if the cluster cannot pass it.
+    package func check(on cluster: EtcdCluster, isLive: Bool) throws(DrillError) {
+        if isLive { return try self.checkLive(on: cluster) }
+        if self.steps.contains(.restore), cluster.spec.backup?.archive == nil {
+            throw DrillError(
+                .failed,
+                "\(cluster.metadata.name) cannot be restored to a point in time, because it has no WAL archive: set "
+                    + "spec.backup.archive. To test a restore from snapshots alone, run quorate rehearse")
+        }
+        if self.steps.contains(.slowDisk), cluster.spec.runtime.kind != .processes,
+            self.needsController(for: cluster, isLive: false)
+        {
+            throw DrillError(
+                .refused, "slow-disk runs only on local processes: add --runtime local (in a spec: runtime: Local)")
+        }
+    }
+
+    private func checkLive(on cluster: EtcdCluster) throws(DrillError) {
+        let name = cluster.metadata.name
+        let risky = self.steps.enumerated().filter { position, step in
+            !step.isSafeLive && !(step == .scaleDown && position > 0 && self.steps[position - 1] == .scaleUp)
+        }
+        guard risky.isEmpty else {
+            let steps = risky.map(\.element.rawValue).joined(separator: ", ")
+            throw DrillError(.refused, "\(steps) could cost \(name) data or quorum; without --live it runs on a copy")
+        }
+        let ready = cluster.status.readyReplicas
+        guard ready >= 3, ready == cluster.spec.replicas, cluster.status.operation == nil else {
+            let busy = cluster.status.operation.map { ", and is busy: \($0.intent)" } ?? ""
+            throw DrillError(
+                .refused,
+                "\(name) has \(ready) of \(cluster.spec.replicas) members ready\(busy); a live drill needs at least 3 "
+                    + "members, all ready, and no operation in progress")
+        }
+        guard !cluster.spec.paused else {
+            throw DrillError(.refused, "\(name) is paused, so the controller would not restart a killed member")
+        }
+        guard cluster.status.backup.lastSnapshot != nil else {
+            throw DrillError(.refused, "\(name) has no snapshot; take one first: quorate snapshot \(name) --wait")
+        }
+    }
+}
