@@ -59,6 +59,8 @@ public final class LogArchiver {
         public var began: String?
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
+        /// Whether the member's WAL had no new record. A round reads only a few megabytes of it.
+        var isAtEndOfLog = false
     }
 
     private let root: String
@@ -178,7 +180,7 @@ public final class LogArchiver {
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: self.entries.commit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt)
+            began: self.began, caughtUpAt: caughtUpAt, isAtEndOfLog: records.isEmpty)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while

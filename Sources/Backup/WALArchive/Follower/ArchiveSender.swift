@@ -59,16 +59,18 @@ actor ArchiveSender {
     /// closed.
     nonisolated func finish(with follower: LogArchiveFollower, _ clock: any WallClock) async {
         var isNewest = false
+        if await follower.needsRound { await follower.catchUp(clock) }
         while let errand = await follower.errand(now: clock.now(), isLast: true) {
             _ = await self.carryOut(errand, with: follower, clock, isLast: true)
             if await follower.isSent {
                 if isNewest { return }
                 // A member's log may have grown, and may be out of reach by now.
-                _ = await follower.round(now: clock.now())
+                await follower.catchUp(clock)
                 isNewest = true
                 if await follower.isSent { return }
+            } else if await follower.needsRound {
+                await follower.catchUp(clock)
             } else {
-                if await follower.needsRound { _ = await follower.round(now: clock.now()) }
                 try? await clock.sleep(for: .milliseconds(250))
             }
         }

@@ -24,6 +24,8 @@ actor LogArchiveFollower {
     /// Whether the archiver waits for what the bucket has: the archive here is to continue that.
     private var awaitsBucket: Bool
     private var isClosed = false
+    /// Whether the last round read records, so that more may follow.
+    private var mayHaveMoreRecords = false
     /// How far the archive here was durable after the last round that succeeded.
     private var spooled: Spooled?
     /// How far the archive has come in the backup store; nil while that is not known.
@@ -75,12 +77,14 @@ actor LogArchiveFollower {
     func round(now: Timestamp) -> Duration {
         let pause = self.pause
         self.now = now
+        self.mayHaveMoreRecords = false
         guard !self.isClosed, !self.awaitsBucket else { return pause }
         do throws(ArchiveError) {
             try self.requireOwnership()
             let progress = try self.archiver.round(
                 following: self.source.log, commit: self.source.commit, now: now)
             self.observe(progress)
+            self.mayHaveMoreRecords = !progress.isAtEndOfLog
             self.spooled = self.archiver.spooled
             let location = self.spooled?.location
             self.writing.withLock { $0 = location }
@@ -98,6 +102,22 @@ actor LogArchiveFollower {
             self.local?.failure = error.message
             return max(pause, .seconds(1))
         }
+    }
+
+    /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
+    nonisolated func catchUp(_ clock: any WallClock) async {
+        for _ in 0..<64 {
+            _ = await self.round(now: clock.now())
+            guard await self.mayHaveMoreRecords else { return }
+        }
+    }
+
+    /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.
+    var flushWarning: String? {
+        if let unsent = self.unsent { return unsent }
+        guard self.spooled == nil else { return nil }
+        return "the last entries of the WAL in \(self.source.log) may not be archived: "
+            + (self.local?.failure ?? "the WAL or the backup store could not be read")
     }
 
     /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.

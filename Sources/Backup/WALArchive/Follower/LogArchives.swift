@@ -149,14 +149,19 @@ public final class LogArchives: Sendable {
         let rests = all.map { following -> Task<Void, Never> in
             let follower = following.follower
             guard let (sender, task) = following.sending else {
-                return Task { await Platform.within(limit, clock) { await Self.catchUp(follower, clock) } }
+                return Task {
+                    await Platform.within(limit, clock) {
+                        await follower.catchUp(clock)
+                        if let warning = await follower.flushWarning { tell(warning) }
+                    }
+                }
             }
             return Task {
                 await Platform.within(limit, clock) {
                     await task.value
                     await sender.finish(with: follower, clock)
                 }
-                if let rest = await follower.unsent { tell(rest) }
+                if let warning = await follower.flushWarning { tell(warning) }
             }
         }
         for rest in rests { await rest.value }
@@ -253,14 +258,6 @@ public final class LogArchives: Sendable {
             for news in report.news { tell(news) }
             // A failed turn may have listed the whole archive.
             try? await clock.sleep(for: .seconds(report.failure == nil ? 1 : 30))
-        }
-    }
-
-    /// The last rounds of an archive in a directory store. They are counted, because a WAL may never reach its commit index.
-    private static func catchUp(_ follower: LogArchiveFollower, _ clock: any WallClock) async {
-        for _ in 0..<64 {
-            let pause = await follower.round(now: clock.now())
-            if pause > .zero { return }
         }
     }
 

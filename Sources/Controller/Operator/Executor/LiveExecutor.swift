@@ -122,7 +122,10 @@ extension LiveObserver {
         }
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         let running = observed.processes.filter { $0.pid != nil && $0.data == .present }
-        guard let member = running.first(where: { $0.place.name == leader }) ?? running.first else { return nil }
+        let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
+        guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
+            return nil
+        }
         let isLeader = member.place.name == leader
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
@@ -131,12 +134,29 @@ extension LiveObserver {
             cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool, bucket: bucket,
             log: "\(member.place.dataDirectory)/member/wal", endpoints: running.map(\.place.clientURL),
             credentials: self.credentials[member.place.clientURL],
-            commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) },
+            commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) }
+                ?? stopped?.commit,
             maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil,
             writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
         return await self.archives.state(of: cluster.storeKey, following: source)
+    }
+
+    /// The stopped member of a deleted cluster that had got furthest, if this controller started after the members were
+    /// stopped. The deletion flushes the archive from that member's WAL.
+    private func unflushedMember(
+        of cluster: EtcdCluster, _ observed: ObservedCluster
+    ) -> (process: MemberProcess, commit: LogArchiver.Commit)? {
+        guard let deletedAt = cluster.metadata.deletionTimestamp, cluster.status.clusterID != nil,
+            !self.archives.isFollowing(cluster.storeKey)
+        else { return nil }
+        let readable = observed.processes.filter { $0.data == .present && !$0.isUnreachable }
+        for member in cluster.status.members.sorted(by: { $0.raftIndex > $1.raftIndex }) where member.state != .removing {
+            guard let process = readable.first(where: { $0.place.name == member.name }) else { continue }
+            return (process, LogArchiver.Commit(index: member.raftIndex, at: deletedAt, by: UInt64(member.id, radix: 16)))
+        }
+        return nil
     }
 
     /// What a member says of its log under a leader that is none of ours; nil while it lacks something that the leader had

@@ -119,6 +119,8 @@ protocol ArchiveReader: Sendable {
     ///   - key: The cluster's, in the store.
     ///   - source: What there is to follow; nil where the spec asks for no archive.
     func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation?
+    /// Whether this reader archives the cluster's WAL already.
+    func isFollowing(_ key: String) -> Bool
 }
 
 /// Reads the last reported state of the WAL archives, and starts none.
@@ -129,6 +131,8 @@ private struct ObservedArchives: ArchiveReader {
         guard source != nil else { return nil }
         return await self.look(key)
     }
+
+    func isFollowing(_ key: String) -> Bool { false }
 }
 
 // MARK: While leading
@@ -224,4 +228,6 @@ private struct FollowedArchives: ArchiveReader {
         await self.archives.end(key)
         return nil
     }
+
+    func isFollowing(_ key: String) -> Bool { self.archives.isFollowing(key) }
 }

@@ -108,6 +108,9 @@ final class LifecycleMembers: Runtime, NamespacedRuntime, EtcdConnector {
 
     private let connector = Mutex(FakeConnector())
     private let isLost = Mutex(false)
+    private let processes: [MemberProcess]
+
+    init(processes: [MemberProcess] = []) { self.processes = processes }
 
     /// Sets what the next snapshot streams.
     func serve(_ image: [UInt8], clusterID: UInt64) {
@@ -132,7 +135,7 @@ final class LifecycleMembers: Runtime, NamespacedRuntime, EtcdConnector {
 
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
-    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { self.processes }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
     func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(

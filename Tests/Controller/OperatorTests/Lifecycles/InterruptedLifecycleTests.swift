@@ -1,0 +1,117 @@
+import Backups
+import Codecs
+import Domain
+import EtcdWire
+import FakeBackupStore
+import Platform
+import Resources
+import Runtimes
+import Synchronization
+import TestSupport
+import Testing
+import WriteAheadLog
+
+@testable import ClusterState
+@testable import Operator
+@testable import Planning
+@testable import WALArchive
+
+@Suite("Backups when a deletion or a restore is interrupted", .timeLimit(.minutes(5)))
+struct InterruptedLifecycleTests {
+    @Test("A controller that starts after the members were stopped flushes the archive", arguments: [true, false])
+    func flushAfterRestart(isInBucket: Bool) async throws {
+        let controller = try RestartedController(isInBucket: isInBucket)
+        try controller.writeLog(of: "orders-1", id: 1, through: 2)
+        // The status ends at entry 3, and one round cannot read the rest.
+        try controller.writeLog(of: "orders-2", id: 2, through: 12, valueBytes: 1 << 20)
+        try await controller.finishDeletion()
+        #expect(try controller.lastArchivedEntry() == 12)
+        #expect(controller.warnings.lines.withLock { $0 } == [])
+    }
+
+    @Test("The flush includes a last entry that only the status knows to be committed")
+    func flushOfQuietLog() async throws {
+        let controller = try RestartedController(isInBucket: true)
+        try controller.writeLog(of: "orders-2", id: 2, through: 3, commit: 2)
+        try await controller.finishDeletion()
+        #expect(try controller.lastArchivedEntry() == 3)
+    }
+
+    @Test("A flush that cannot read the WAL warns", arguments: [true, false])
+    func flushWithoutLog(isInBucket: Bool) async throws {
+        let controller = try RestartedController(isInBucket: isInBucket)
+        try await controller.finishDeletion()
+        let lines = controller.warnings.lines.withLock { $0 }
+        #expect(lines.count == 1 && lines.first?.contains("/orders-2/member/wal may not be archived") == true, "\(lines)")
+    }
+}
+
+/// A new controller, and a cluster with a WAL archive whose two members are stopped.
+private struct RestartedController {
+    final class Warnings: Sendable {
+        let lines = Mutex<[String]>([])
+    }
+
+    let disk = SimulatedDisk(seed: 1)
+    let clock = TestClock()
+    let bucket = OneBucket()
+    let warnings = Warnings()
+    let members: LifecycleMembers
+    let executor: LiveExecutor
+    var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+
+    init(isInBucket: Bool) throws {
+        self.cluster.metadata.uid = "u1"
+        self.cluster.spec.backup = BackupSpec()
+        self.cluster.spec.backup?.archive = ArchiveSpec()
+        self.cluster.spec.backup?.store.s3 = isInBucket ? S3StoreSpec(bucket: "etcd") : nil
+        self.cluster.spec.backup?.store.s3?.prefix = "orders"
+        self.cluster.status.clusterID = "abc"
+        var processes: [MemberProcess] = []
+        for id in UInt64(1)...2 {
+            var member = MemberStatus(name: "orders-\(id)")
+            member.id = String(id)
+            member.raftIndex = id + 1
+            self.cluster.status.members.append(member)
+            let place = MemberLocation(name: member.name, clientURL: "", peerURL: "", dataDirectory: "/\(member.name)")
+            processes.append(MemberProcess(place: place, pid: nil, startedAt: nil, data: .present))
+        }
+        self.members = LifecycleMembers(processes: processes)
+        let disk = BackupDisk(self.disk, stores: self.bucket, scratch: "/fetched", keeps: .zero)
+        let warnings = self.warnings
+        let archives = LogArchives(disk: disk, clock: self.clock, buckets: self.bucket) { line in
+            warnings.lines.withLock { $0.append(line) }
+        }
+        archives.begin()
+        self.executor = LiveExecutor(
+            runtime: self.members, connector: self.members, archives: archives, clock: self.clock, disk: disk,
+            buckets: self.bucket, freeBytes: { _ in nil }, boundsStoreWaits: false)
+    }
+
+    func writeLog(of member: String, id: UInt64, through last: UInt64, commit: UInt64? = nil, valueBytes: Int = 1) throws {
+        try self.disk.makeDirectory("/\(member)/member")
+        let log = try WriteAheadLog.create(
+            "/\(member)/member/wal", metadata: WALMetadata(nodeID: id, clusterID: 0xabc).encoded(), disk: self.disk)
+        let put = PutRequest(key: [1], value: [UInt8](repeating: 7, count: valueBytes))
+        let data = InternalRaftRequest(operation: .put(put)).encoded()
+        let entries = (1...last).map { RaftEntry(term: 1, index: $0, data: data) }
+        try log.append(entries, HardState(term: 1, vote: id, commit: commit ?? last))
+        try log.close()
+    }
+
+    /// The last turn of a deletion.
+    func finishDeletion() async throws {
+        var cluster = self.cluster
+        cluster.metadata.deletionTimestamp = self.clock.now()
+        _ = await self.executor.observe(cluster)
+        // The flush pauses between its requests, and its deadline never comes.
+        _ = try await self.clock.endingSleeps(upTo: .milliseconds(250)) {
+            try await self.executor.perform(.forget, on: cluster)
+        }
+    }
+
+    func lastArchivedEntry() throws -> UInt64? {
+        let path = "\(ClusterPaths(self.cluster).archives)/abc-0000000000000000"
+        return try LogReader.read(path, after: WALSnapshot(), disk: self.executor.disk).entries.last?.index
+    }
+}
