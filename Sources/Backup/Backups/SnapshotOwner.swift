@@ -111,10 +111,13 @@ extension SnapshotStore {
     /// Leaves the snapshots of a deleted cluster to the next one of its name, and removes its record and its ownership. Does
     /// nothing in a store that the cluster has lost.
     public func release(_ owner: SnapshotOwner) async throws(BackupError) {
-        let listing = try await self.list(of: owner)
-        guard listing.conflict == nil else { return }
+        let all = try await self.list().snapshots
+        guard try await self.conflict(of: owner, among: all, claiming: false) == nil else { return }
         let store = self.fenced(for: owner.writer)
-        for snapshot in listing.snapshots { try await store.mark(snapshot, as: owner.key) }
+        // An earlier attempt may have marked some.
+        for snapshot in all where snapshot.labels.uid != owner.key && (owner.took(snapshot) || owner.mayTake(snapshot)) {
+            try await store.mark(snapshot, as: owner.key)
+        }
         try await store.forget(owner.uid)
     }
 }

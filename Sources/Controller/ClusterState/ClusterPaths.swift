@@ -133,8 +133,9 @@ extension SnapshotOwner {
             || status.operation?.type == .restore || status.lastRestore != nil
         self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
         self.predecessorUID = status.lastRestore?.predecessorUID
-        // A cluster that is still waiting to be created takes nothing from another.
-        self.claimsStore = status.token != nil || status.clusterID != nil
+        // A cluster that is still waiting to be created takes nothing from another, and a deleted one does not take back what
+        // it has released.
+        self.claimsStore = (status.token != nil || status.clusterID != nil) && cluster.metadata.deletionTimestamp == nil
     }
 }
 

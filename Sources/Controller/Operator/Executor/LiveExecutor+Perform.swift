@@ -31,6 +31,7 @@ extension LiveExecutor {
                 try await self.requireMatchingIdentity(places)
                 try await self.removeRequestedArchives(of: old, cluster)
             }
+            if action == .forget { try await self.releaseStore(of: cluster, places) }
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
             return try await self.attempt(action, places, progress)
         } catch let error as RuntimeError {
@@ -101,7 +102,8 @@ extension LiveExecutor {
         case .forget:
             self.metrics.forget(places.cluster)
             self.archiveListings.forget(places.cluster.uid)
-            try await self.release(places)
+            try await self.runtime.release(places.cluster)
+            self.listings.forget(places.cluster.uid)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
@@ -218,18 +220,32 @@ extension LiveExecutor {
 
     // MARK: Snapshots
 
-    /// Leaves a cluster's data and snapshots to the next cluster of its name. A cluster whose data goes with its namespace is
-    /// lost, not deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
-    private func release(_ places: ClusterPaths) async throws {
-        let isLost = try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) ?? false
-        try await self.runtime.release(places.cluster)
-        if !isLost {
-            // An unwritable store does not block a deletion: its snapshots can still be restored by name.
-            let store = self.store(places.backups)
-            await self.listings.wait(atMost: .seconds(10)) { _ = try? await store.release(places.snapshotOwner) }
+    /// How long a deletion retries a backup store that it cannot release. It must end: it may hold up a whole namespace.
+    private static let releaseTimeout: Duration = .seconds(120)
+
+    /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
+    /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
+    private func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
+        defer { self.listings.change(places.backups) }
+        if try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true { return }
+        let store = self.store(places.backups)
+        let failure = Mutex<BackupError?>(BackupError(.unavailable, "\(places.backups.path): the store has not responded yet"))
+        await self.listings.wait(atMost: .seconds(10)) {
+            do throws(BackupError) {
+                try await store.release(places.snapshotOwner)
+                failure.withLock { $0 = nil }
+            } catch {
+                failure.withLock { $0 = error }
+            }
         }
-        self.listings.change(places.backups)
-        self.listings.forget(places.cluster.uid)
+        // A cluster that never had a snapshot is in no successor's way.
+        guard var error = failure.withLock({ $0 }), cluster.status.backup.lastSnapshot != nil else { return }
+        let firstFailure = cluster.status.blocked.first { $0.action == Action.forget.retryKey }?.since
+        if let firstFailure, self.clock.now() - firstFailure >= Self.releaseTimeout { return }
+        error.message +=
+            ". The release of the backup store is retried for \(Self.releaseTimeout.components.seconds) s. If it does not "
+            + "succeed, the next cluster of this name needs spec.backup.supersedes: \(cluster.metadata.uid)"
+        throw error
     }
 
     /// Removes the WAL archives of predecessors whose last snapshots are about to be removed on request. The archives go first:

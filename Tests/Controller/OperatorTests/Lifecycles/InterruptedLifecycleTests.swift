@@ -44,6 +44,48 @@ struct InterruptedLifecycleTests {
         let lines = controller.warnings.lines.withLock { $0 }
         #expect(lines.count == 1 && lines.first?.contains("/orders-2/member/wal may not be archived") == true, "\(lines)")
     }
+
+    /// A running cluster with one snapshot in a bucket.
+    private static func runningCluster() async throws -> (world: LifecycleWorld, spec: EtcdClusterSpec) {
+        var world = LifecycleWorld(try await LifecycleFixtures.make(maxWrites: 0))
+        var spec = EtcdClusterSpec()
+        spec.replicas = 1
+        spec.backup = BackupSpec()
+        spec.backup?.store.s3 = S3StoreSpec(bucket: LifecycleBuckets.names[0])
+        world.create(spec)
+        world.requestSnapshot()
+        try await world.settle()
+        try #require(world.isRunning && world.ledger.snapshots.count == 1)
+        return (world, spec)
+    }
+
+    @Test(
+        "After an error at any request of a deletion, the successor on its data takes snapshots",
+        arguments: [MemoryFiles.Fault.refusal(.denied), .lostAnswer])
+    func releaseIsRetried(fault: MemoryFiles.Fault) async throws {
+        for request in 0... {
+            var (world, spec) = try await Self.runningCluster()
+            world.fault.inject(fault, at: request..<(request + 1))
+            world.requestDeletion(.retain)
+            try await world.settle()
+            try #require(world.cluster == nil, "request \(request)")
+            guard world.fault.hasFired else { break }
+            world.create(spec)
+            world.requestSnapshot()
+            try await world.settle()
+            try #require(world.ledger.snapshots.count == 2, "request \(request)")
+        }
+    }
+
+    @Test("A deletion ends although its backup store stays unavailable")
+    func releaseIsGivenUp() async throws {
+        var world = try await Self.runningCluster().world
+        world.fault.inject(.refusal(.unavailable), at: 0..<Int.max)
+        world.requestDeletion(.retain)
+        try await world.settle()
+        #expect(world.cluster == nil)
+        #expect(world.lastInput?.cluster.status.blocked.contains { $0.reason.hasSuffix("supersedes: u1") } == true)
+    }
 }
 
 /// A new controller, and a cluster with a WAL archive whose two members are stopped.
