@@ -36,8 +36,8 @@ extension DecisionBuilder {
     private func isWanted(_ action: Action) -> Bool {
         guard action.canBeAbandoned else { return true }
         if self.cluster.metadata.deletionTimestamp != nil {
-            return action.id == ActionID(.takeSnapshot, [self.finalSnapshotName])
-                && self.spec.deletionPolicy == .snapshotThenDelete
+            guard case .takeSnapshot(let name, let labels, _) = action else { return false }
+            return name == self.finalSnapshotName(at: labels.takenAt) && self.spec.deletionPolicy == .snapshotThenDelete
         }
         switch action {
         case .takeSnapshot(let name, _, _):

@@ -216,13 +216,10 @@ private struct LifecycleRun {
     }
 
     private mutating func delete(_ policy: DeletionPolicy) async throws {
+        // The final snapshot rightly waits while the store belongs to another cluster.
+        if policy == .snapshotThenDelete { try await self.supersedeOwner() }
         self.world.requestDeletion(policy)
         try await self.world.settle()
-        if self.world.cluster != nil, policy == .snapshotThenDelete {
-            self.trace.append("  no final snapshot can be taken, so the policy becomes Retain")
-            self.world.requestDeletion(.retain)
-            try await self.world.settle()
-        }
         if self.world.cluster != nil { self.world.ledger.violations.append("the deletion does not end") }
     }
 }

@@ -86,6 +86,19 @@ struct InterruptedLifecycleTests {
         #expect(world.cluster == nil)
         #expect(world.lastInput?.cluster.status.blocked.contains { $0.reason.hasSuffix("supersedes: u1") } == true)
     }
+
+    @Test("SnapshotThenDelete ends with a final snapshot after an error at any request")
+    func finalSnapshotIsRetried() async throws {
+        for request in 0... {
+            var world = try await Self.runningCluster().world
+            world.fault.inject(.refusal(.unavailable), at: request..<(request + 1))
+            world.requestDeletion(.snapshotThenDelete)
+            try await world.settle()
+            try #require(world.cluster == nil && world.ledger.violations == [], "request \(request)")
+            try #require(world.ledger.snapshots.last?.uri.contains("/orders-final-") == true, "request \(request)")
+            guard world.fault.hasFired else { break }
+        }
+    }
 }
 
 /// A new controller, and a cluster with a WAL archive whose two members are stopped.

@@ -64,13 +64,18 @@ extension DecisionBuilder {
         return self.act(.forget, why: why)
     }
 
-    var finalSnapshotName: String {
-        DerivedName.name(self.name, "final-\((self.cluster.metadata.deletionTimestamp ?? self.now).namePart)")
+    /// The name of a final snapshot that begins at this time. It changes every minute: an interrupted upload keeps its name
+    /// reserved in a bucket for a day, because its last request may still arrive.
+    func finalSnapshotName(at time: Timestamp) -> String {
+        let deletedAt = self.cluster.metadata.deletionTimestamp ?? time
+        let minutes = max(0, (time - deletedAt).components.seconds / 60)
+        return DerivedName.name(self.name, "final-\((deletedAt + .seconds(minutes * 60)).namePart)")
     }
 
     private var lacksFinalSnapshot: Bool {
         guard self.view.members.contains(where: { $0.process != nil }) else { return false }
-        return !(self.input.observed.snapshots?.snapshots.contains { $0.name == self.finalSnapshotName } ?? false)
+        let snapshots = self.input.observed.snapshots?.snapshots ?? []
+        return !snapshots.contains { $0.name == self.finalSnapshotName(at: $0.labels.takenAt) }
     }
 
     /// How long a deleted cluster in pods waits for quorum.
@@ -95,9 +100,9 @@ extension DecisionBuilder {
             return self.startMembers() ?? self.wait("Waiting for quorum to take the final snapshot.", for: .seconds(1))
         }
         guard let leader = self.view.leader, let endpoint = self.view[leader]?.endpoint else { return self.wait("No leader.") }
-        return self.act(
-            .takeSnapshot(name: self.finalSnapshotName, labels: self.snapshotLabels(member: leader), endpoint: endpoint),
-            why: "deletionPolicy is SnapshotThenDelete.")
+        let next = Action.takeSnapshot(
+            name: self.finalSnapshotName(at: self.now), labels: self.snapshotLabels(member: leader), endpoint: endpoint)
+        return self.act(self.jobs[.snapshot]?.action ?? next, why: "deletionPolicy is SnapshotThenDelete.")
     }
 
     // MARK: When nothing is done
