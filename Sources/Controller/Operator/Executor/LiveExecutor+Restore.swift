@@ -15,6 +15,8 @@ extension LiveExecutor {
         let staged = StagedData(places.cluster, disk: disk)
         do {
             let (database, built) = try await self.build(question, places, staged, disk, report)
+            var resolved = built
+            try await self.addLostTimelines(to: &resolved, question, places, disk)
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
             try await blocking {
@@ -29,7 +31,6 @@ extension LiveExecutor {
                 try staged.requireSpace(for: size)
                 try staged.keep(database, as: name)
             }
-            var resolved = built
             if question.stagesData { resolved.staged = name }
             return .restorable(resolved)
         } catch {

@@ -99,6 +99,34 @@ struct InterruptedLifecycleTests {
             guard world.fault.hasFired else { break }
         }
     }
+
+    @Test(
+        "A restore names a later cluster that was lost before its first snapshot, and skips its revisions",
+        arguments: [true, false], [true, false])
+    func secondLoss(isInBucket: Bool, isLater: Bool) async throws {
+        let controller = try RestartedController(isInBucket: isInBucket)
+        controller.members.serve(try await LifecycleFixtures.make(maxWrites: 0).images[0], clusterID: 0xa)
+        let takenAt = controller.clock.now() + .seconds(isLater ? -60 : 60)
+        let labels = SnapshotLabels(cluster: "orders", uid: "u1", clusterID: "a", member: "orders-1", takenAt: takenAt)
+        _ = try await controller.executor.perform(
+            .takeSnapshot(name: "s", labels: labels, endpoint: ""), on: controller.cluster)
+        let paths = ClusterPaths(controller.cluster)
+        let snapshots = try await controller.executor.store(paths.backups).list().snapshots
+        func resolve() async throws -> ResolvedTarget? {
+            var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
+            question.includesLaterWrites = true
+            let resolution = try await controller.executor.resolve(question, paths) { _ in }
+            guard case .restorable(let resolved) = resolution else { return nil }
+            return resolved
+        }
+        let first = try #require(try await resolve())
+        try controller.writeLog(of: "orders-2", id: 2, through: 3)
+        try await controller.finishDeletion()
+        let second = try #require(try await resolve())
+        #expect(second.revision == first.revision)
+        #expect(second.highestRevision - first.highestRevision == (isLater ? 1_000_000_000 : 0))
+        #expect(second.omitted.contains { $0.hasPrefix("the later cluster abc ") } == isLater)
+    }
 }
 
 /// A new controller, and a cluster with a WAL archive whose two members are stopped.
