@@ -51,6 +51,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var archives = ArchiveListing()
     /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
     package var isBackupStoreHeld = false
+    /// Whether the identities of `spec.backup.encryption` can be read, and match none of its recipients.
+    package var hasIdentityMismatch = false
     /// The cluster's certificate authorities, oldest first; nil when they are not known.
     public var authorities: [AuthorityStatus]? = []
     /// Why they are not.

@@ -4,6 +4,7 @@ internal import Codecs
 internal import Platform
 internal import Recovery
 internal import Runtimes
+internal import Synchronization
 
 extension LiveExecutor {
     /// The disk on which one job reads a cluster's backups, with that cluster's identities and no other's. A cluster with its
@@ -22,18 +23,34 @@ extension LiveExecutor {
     }
 
     /// Refuses to remove snapshots while the spec's identity opens no new one: the old ones may be all that can be restored.
-    /// Admission cannot see a Secret, or a file that changes later. An identity that cannot be read may be kept offline.
     func requireMatchingIdentity(_ places: ClusterPaths) async throws {
-        let recipients = places.encoding.recipients
-        guard let source = places.identity, !recipients.isEmpty else { return }
-        let identities = try await blocking { [disk = self.disk, buckets = self.buckets] in
-            (try? source.read(disk, buckets)) ?? []
-        }
-        guard !identities.isEmpty, !identities.contains(where: { recipients.contains($0.recipient) }) else { return }
+        guard await self.hasIdentityMismatch(places) else { return }
         throw BackupError(
             .refused,
             "no identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted, and old ones "
                 + "are kept: add a recipient's identity, or add the identity's public key to recipients")
+    }
+
+    /// Whether the spec's identities match no recipient, as last checked. Admission cannot see a Secret, or a file that changes
+    /// later. Reading a Secret is a request to Kubernetes, so this waits only briefly.
+    func observeIdentityMismatch(_ places: ClusterPaths) async -> Bool {
+        guard let source = places.identity, !places.encoding.recipients.isEmpty else { return false }
+        let key = IdentityChecks.Key(uid: places.cluster.uid, source: source, recipients: places.encoding.recipients)
+        if self.identityChecks.begin(key, now: self.clock.uptime()) {
+            await self.listings.wait(atMost: .milliseconds(250)) {
+                self.identityChecks.end(key, isMismatch: await self.hasIdentityMismatch(places))
+            }
+        }
+        return self.identityChecks.isMismatch(key)
+    }
+
+    /// False if no identity can be read: it may be kept offline.
+    private func hasIdentityMismatch(_ places: ClusterPaths) async -> Bool {
+        let recipients = places.encoding.recipients
+        guard let source = places.identity, !recipients.isEmpty else { return false }
+        let identities = try? await blocking { [disk = self.disk, buckets = self.buckets] in try source.read(disk, buckets) }
+        guard let identities, !identities.isEmpty else { return false }
+        return !identities.contains { recipients.contains($0.recipient) }
     }
 
     /// Nil for a plain file in a directory, which is read back once it is written.
@@ -56,4 +73,46 @@ extension IdentitySource {
             return try AgeIdentity.all(in: Array(text.utf8), from: "the key \(key) of \(name)")
         }
     }
+}
+
+/// The last comparison of each cluster's identities with its recipients. It is repeated every minute, and after a change.
+final class IdentityChecks: Sendable {
+    struct Key: Hashable {
+        var uid: String
+        var source: IdentitySource
+        var recipients: [AgeRecipient]
+    }
+
+    private struct Entry {
+        var key: Key
+        /// By the clock's uptime.
+        var startedAt: Duration
+        var isPending = true
+        var isMismatch: Bool
+    }
+
+    /// By the cluster's uid.
+    private let entries = Mutex<[String: Entry]>([:])
+
+    /// Whether a check is due. If so, the caller reports its result to ``end(_:isMismatch:)``.
+    func begin(_ key: Key, now: Duration) -> Bool {
+        self.entries.withLock { entries in
+            let last = entries[key.uid].flatMap { $0.key == key ? $0 : nil }
+            if let last, last.isPending || now - last.startedAt < .seconds(60) { return false }
+            entries[key.uid] = Entry(key: key, startedAt: now, isMismatch: last?.isMismatch ?? false)
+            return true
+        }
+    }
+
+    func end(_ key: Key, isMismatch: Bool) {
+        self.entries.withLock { entries in
+            guard entries[key.uid]?.key == key else { return }
+            entries[key.uid]?.isPending = false
+            entries[key.uid]?.isMismatch = isMismatch
+        }
+    }
+
+    func isMismatch(_ key: Key) -> Bool { self.entries.withLock { $0[key.uid]?.isMismatch ?? false } }
+
+    func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
 }

@@ -101,6 +101,7 @@ extension LiveExecutor {
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
             self.metrics.forget(places.cluster)
+            self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
             try await self.runtime.release(places.cluster)
             self.listings.forget(places.cluster.uid)

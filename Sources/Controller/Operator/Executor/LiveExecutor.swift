@@ -21,6 +21,7 @@ public struct LiveExecutor: ActionExecutor {
     var migrationWatch: MigrationWatch?
     let previews = PreviewedDatabases()
     let sentRecords = SentRecords()
+    let identityChecks = IdentityChecks()
     let clientScans = ClientScans()
     let metrics: MetricsPoller
     let authorities: any CertificateAuthorities

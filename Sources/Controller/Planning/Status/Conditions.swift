@@ -134,6 +134,12 @@ struct Conditions {
             let remedy = "Use a bucket, or a directory under ./backups on the operator's PVC."
             return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
         }
+        if self.builder.input.observed.hasIdentityMismatch {
+            return self.make(
+                "BackupReady", .false, "IdentityMismatch",
+                "No identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted. Add a "
+                    + "recipient's identity, or add the identity's public key to recipients.")
+        }
         if let problem = self.builder.storeProblem {
             return self.make("BackupReady", .unknown, problem.reason, problem.message)
         }

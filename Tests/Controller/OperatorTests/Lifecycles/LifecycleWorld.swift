@@ -143,6 +143,7 @@ struct LifecycleWorld {
         observed.snapshots = live.snapshots
         observed.storeTrouble = live.storeTrouble
         observed.backupFailure = live.backupFailure
+        observed.hasIdentityMismatch = live.hasIdentityMismatch
         for index in observed.processes.indices { observed.processes[index].completedRestores = self.recordedRestores }
         self.memory.follow(now: now, uptime: self.clock.uptime())
         let input = DecisionInput(cluster: cluster, requests: self.requests, observed: observed, memory: self.memory, now: now)
