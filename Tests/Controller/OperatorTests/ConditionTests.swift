@@ -145,7 +145,7 @@ struct ConditionTests {
         play.model.snapshots = []
         play.step()
         let gone = Self.condition("BackupReady", play.status)
-        #expect(gone?.reason == "NoSnapshot" && gone?.message.hasPrefix("No snapshot is left") == true)
+        #expect(gone?.reason == "NoSnapshot" && gone?.message.hasPrefix("/backups/orders has no snapshot") == true)
     }
 
     @Test("A member whose data directory is deleted while it runs is told of, and replaced where others have the data")

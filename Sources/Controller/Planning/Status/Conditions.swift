@@ -158,7 +158,8 @@ struct Conditions {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
         if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {
-            return self.make("BackupReady", .false, "NoSnapshot", "No snapshot is left. The last one was \(last.uri)")
+            let message = "\(self.builder.storePath) has no snapshot of this cluster. The last one was written to \(last.uri)"
+            return self.make("BackupReady", .false, "NoSnapshot", message)
         }
         if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
             return self.make(

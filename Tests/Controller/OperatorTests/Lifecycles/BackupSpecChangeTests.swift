@@ -27,4 +27,21 @@ struct BackupSpecChangeTests {
         try await world.settle()
         #expect(world.cluster?.status.conditions.first { $0.type == "BackupReady" }?.reason == "NoSnapshot")
     }
+
+    @Test("A new store gets its first snapshot at once", arguments: [true, false])
+    func changeOfStore(hasArchive: Bool) {
+        var play = Play(replicas: 1) { spec in
+            spec.backup = BackupSpec()
+            spec.backup?.schedule = "0 3 * * *"
+            spec.backup?.archive = hasArchive ? ArchiveSpec() : nil
+        }
+        #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
+        play.cluster.spec.backup?.store.s3 = S3StoreSpec(bucket: "new")
+        play.model.snapshots = []
+        play.step()
+        let message = play.status.conditions.first { $0.type == "BackupReady" }?.message
+        #expect(message?.hasPrefix("s3://new/default/orders has no snapshot of this cluster.") == true)
+        play.step(for: .seconds(5))
+        #expect(play.model.snapshots.count == 1)
+    }
 }

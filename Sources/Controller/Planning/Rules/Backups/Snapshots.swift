@@ -43,7 +43,7 @@ extension DecisionBuilder {
     var lacksBase: Bool {
         guard let listing = self.input.observed.snapshots, let id = self.status.clusterID else { return false }
         if listing.snapshots.contains(where: { $0.labels.clusterID == id }) { return false }
-        return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil
+        return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
     }
 
     var openSnapshots: [EtcdSnapshot] {
@@ -170,11 +170,14 @@ extension DecisionBuilder {
     }
 
     /// The newest scheduled time up to now without a snapshot, and how many earlier ones were missed. The first snapshot of a
-    /// cluster is due at once, and again each minute until it is there.
+    /// cluster in its store is due at once, and again each minute until it is there.
     private mutating func dueRun(
         _ schedule: String?, _ rules: ZoneRules, after last: Timestamp?
     ) -> (time: Timestamp, missed: Int64)? {
-        guard let anchor = last, !self.lacksBase || self.now - anchor < .seconds(60) else { return (self.now, 0) }
+        guard let anchor = last else { return (self.now, 0) }
+        let hasSucceeded = self.status.backup.lastSnapshot.map { $0.takenAt >= anchor && $0.clusterID == self.status.clusterID }
+        // Runs are named by their second.
+        if self.lacksBase, self.now - anchor >= .seconds(hasSucceeded == true ? 1 : 60) { return (self.now, 0) }
         guard let cron = schedule.flatMap({ try? Cron($0) }) else { return nil }
         var due: Timestamp?
         var missed: Int64 = -1
