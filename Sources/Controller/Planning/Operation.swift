@@ -95,7 +95,7 @@ package struct Restoration: Hashable {
     var movedAside: [String] = []
     /// Where the data is that an earlier restore moved aside and this one brings back; empty for any other source.
     var undone: [String] = []
-    /// Of such a one: the revision after which all that is written is lost; 0 where it is not known.
+    /// The revision from which the replaced cluster continued after its own restore; 0 if it had none, or that is not known.
     var since: Int64 = 0
     /// The source that the request named, and whether it may end at damage.
     var from: String?

@@ -78,6 +78,18 @@ struct UndoTests {
         #expect(Self.end(&play)?.report?.revision == start.startRevision + 4)
     }
 
+    @Test("A restore to an earlier timeline does not count the revision bump as lost")
+    func revisionBump() {
+        var play = Self.play(replicas: 1)
+        let source = RestoreSource(from: play.model.snapshots[0].uri)
+        Self.restore("first", &play)
+        // The model bumps no revision.
+        play.cluster.status.lastRestore?.startRevision = 1_000_000_020
+        play.model.agreements[1].revision = 1_000_000_023
+        Self.ask("second", source, &play)
+        #expect(Self.end(&play)?.report?.possiblyLost == 1_000_000_021...1_000_000_023)
+    }
+
     @Test("Where no restore moved anything aside, an undo fails and says so")
     func nothing() {
         var play = Self.play(replicas: 1)

@@ -194,7 +194,7 @@ extension DecisionBuilder {
         restoration.omitted = resolved.omitted
         restoration.replacedClusterID = self.replacedClusterID
         restoration.undone = question.aside
-        if !question.aside.isEmpty, self.restoration == nil { restoration.since = self.startRevision }
+        if question.aside.isEmpty || self.restoration == nil { restoration.since = self.startRevision }
         // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
         if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {
             restoration.lostCluster = question.clusterID

@@ -101,7 +101,7 @@ extension Restoration {
     /// The revisions that the controller saw and that are not restored.
     private func lostRevisions(after revision: Int64) -> ClosedRange<Int64>? {
         // After a restore the cluster continued far above the old data: no write had the revisions between.
-        let kept = max(self.since > 0 ? self.since : revision, 1)
+        let kept = self.since > 0 && !self.undone.isEmpty ? self.since : max(self.since, revision, 1)
         return self.lastSeen > kept ? (kept + 1)...self.lastSeen : nil
     }
 
