@@ -47,6 +47,13 @@ public final class S3Files: BackupFiles {
         self.conditions = ConditionalWriteProbe(self.client)
     }
 
+    /// The endpoint that the environment or the AWS profile gives a bucket whose location names none. Blocks.
+    /// - Returns: Empty for AWS, and if the profile cannot be read, in which case the bucket cannot be opened either.
+    package static func defaultEndpoint(of place: S3Location, environment: [String: String], disk: any Disk) -> String {
+        let profile = try? ProfileSettings(of: place, files: LocalFiles(environment: environment, disk: disk))
+        return profile?.endpoint(of: "s3", environment: environment)?.url ?? ""
+    }
+
     /// The whole name of a file in the bucket.
     func key(_ name: String) throws(BackupError) -> String {
         guard isFileName(name) else {

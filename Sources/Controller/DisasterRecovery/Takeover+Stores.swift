@@ -48,12 +48,12 @@ extension Takeover {
     }
 
     /// `--store s3://BUCKET/PREFIX` names no endpoint and no credentials. A spec with the same bucket supplies them, unless the
-    /// environment names another endpoint.
+    /// environment or the AWS profile names another endpoint.
     private func withSpecAccess(_ store: BackupLocation) -> BackupLocation {
         guard case .s3(let given) = store else { return store }
         for spec in self.specs {
             guard case .s3(var place) = ClusterPaths(spec, base: absolutePath(".")).backups, place.bucket == given.bucket,
-                self.endpoint.isEmpty || self.haveSameEndpoint(place, given)
+                self.defaultEndpoint(given).isEmpty || self.haveSameEndpoint(place, given)
             else { continue }
             place.prefix = given.prefix
             return .s3(self.withoutMissingFiles(place))
@@ -189,7 +189,7 @@ extension Takeover {
 
     /// Where requests for a bucket go; empty for AWS.
     private func effectiveEndpoint(of place: S3Location) -> String {
-        let endpoint = place.endpoint.isEmpty ? self.endpoint : place.endpoint
+        let endpoint = place.endpoint.isEmpty ? self.defaultEndpoint(self.withoutMissingFiles(place)) : place.endpoint
         return endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint
     }
 

@@ -28,14 +28,14 @@ package struct Takeover: Sendable {
     package var names: [String] = []
     /// Clusters as their specs have them. If `stores` is empty, their own stores are searched for lost clusters of their names.
     package var specs: [EtcdCluster] = []
-    /// The S3 endpoint that the environment names, which applies to stores without one; empty if there is none.
-    package var endpoint = ""
+    /// The S3 endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
+    package var defaultEndpoint: @Sendable (S3Location) -> String
 
     package init(
         directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false,
         runtime: any Runtime,
         buckets: any BackupStores, disk: any Disk, clock: any WallClock, names: [String] = [], specs: [EtcdCluster] = [],
-        endpoint: String = ""
+        defaultEndpoint: @escaping @Sendable (S3Location) -> String = { _ in "" }
     ) {
         self.directories = directories
         self.stores = stores
@@ -47,7 +47,7 @@ package struct Takeover: Sendable {
         self.clock = clock
         self.names = names
         self.specs = specs
-        self.endpoint = endpoint
+        self.defaultEndpoint = defaultEndpoint
     }
 
     static let thread = WorkerThread(named: "recovery")

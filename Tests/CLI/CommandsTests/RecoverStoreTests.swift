@@ -9,6 +9,7 @@ import Operator
 import Platform
 import Resources
 import Runtimes
+import S3
 import Testing
 
 @testable import Commands
@@ -78,14 +79,31 @@ struct RecoverStoreTests {
         let original = Self.cluster(endpoint: "http://127.0.0.1:1")
         try self.bucket.put(".cluster.json", ClusterRecord(original, authorities: nil).fileBytes, if: .absent)
         var takeover = self.takeover([.s3(S3Location(bucket: "etcd", prefix: "orders"))])
-        (takeover.endpoint, takeover.specs) = ("http://127.0.0.1:2/", [original])
+        takeover.defaultEndpoint = { _ in "http://127.0.0.1:2/" }
+        takeover.specs = [original]
         let copy = ClusterPaths(try #require(try await takeover.find().first).cluster)
         #expect(copy.backups == .s3(S3Location(endpoint: "http://127.0.0.1:2", bucket: "etcd", prefix: "orders")))
         #expect(copy.spool != ClusterPaths(original).spool)
 
-        takeover.endpoint = "http://127.0.0.1:1"
+        takeover.defaultEndpoint = { _ in "http://127.0.0.1:1" }
         let same = try #require(try await takeover.find().first)
         #expect(same.originalStore == nil && same.cluster.spec.backup?.store.s3?.credentialsFile == nil, "that file is lost")
+    }
+
+    @Test("The endpoints of AWS profiles tell a copy from the original", arguments: [1, 2])
+    func profileEndpoints(port: Int) async throws {
+        var original = Self.cluster(endpoint: "")
+        original.spec.backup?.store.s3?.endpoint = nil
+        try self.bucket.put(".cluster.json", ClusterRecord(original, authorities: nil).fileBytes, if: .absent)
+        try self.put(Array("[default]\nendpoint_url = http://127.0.0.1:1\n".utf8), in: "/srv", as: "keys")
+        try self.put(Array("[default]\nendpoint_url = http://127.0.0.1:\(port)\n".utf8), in: "/home/.aws", as: "config")
+        var takeover = self.takeover([.s3(S3Location(bucket: "etcd", prefix: "orders"))])
+        takeover.defaultEndpoint = { [disk = self.disk] in
+            S3Files.defaultEndpoint(of: $0, environment: ["HOME": "/home"], disk: disk)
+        }
+        let found = try #require(try await takeover.find().first)
+        #expect((found.originalStore == nil) == (port == 1))
+        #expect(found.cluster.spec.backup?.store.s3?.endpoint == (port == 1 ? nil : "http://127.0.0.1:2"))
     }
 
     @Test("The spec file says where the store is, and how it is reached", arguments: [true, false])

@@ -88,9 +88,9 @@ final class BackupStoreCache: BackupStores {
     /// Set by an operator before it opens a store.
     static let readSecret = Mutex<S3Files.ReadSecret?>(nil)
 
-    /// The endpoint that the environment gives buckets without one; empty for AWS.
-    static var defaultEndpoint: String {
-        ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].compactMap { self.environment[$0] }.first { !$0.isEmpty } ?? ""
+    /// The endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
+    static func defaultEndpoint(of place: S3Location) -> String {
+        S3Files.defaultEndpoint(of: place, environment: self.environment, disk: RealDisk())
     }
 
     private static var environment: [String: String] { HelperProgram.processEnvironment() }

@@ -140,7 +140,7 @@ struct RecoveryRun: Sendable, Hashable {
             directories: self.directories, stores: self.stores, keyFile: keyFile, replacesAuthorities: self.replacesAuthorities,
             runtime: runtime, buckets: BackupStoreCache.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
             clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
-            endpoint: BackupStoreCache.defaultEndpoint)
+            defaultEndpoint: { BackupStoreCache.defaultEndpoint(of: $0) })
         let result: Result<Value, CommandError>
         do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
         await hosts?.shutdown()
