@@ -1,9 +1,8 @@
-internal import Backups
-internal import Domain
-internal import Platform
+package import Domain
+package import Platform
 
 /// Finds when the retention rules let go of snapshots, if from now on each is taken at its time and none besides.
-struct RetentionForecast {
+package struct RetentionForecast {
     private let retention: Retention
     /// When the next snapshot is taken, and when the one after a time.
     private let next: Timestamp
@@ -16,7 +15,7 @@ struct RetentionForecast {
     /// How many runs ahead it looks. What lies beyond is not said.
     private static let horizon = 2_000
 
-    init(_ retention: Retention, next: Timestamp, following: @escaping (Timestamp) -> Timestamp?) {
+    package init(_ retention: Retention, next: Timestamp, following: @escaping (Timestamp) -> Timestamp?) {
         self.retention = retention
         self.next = next
         self.following = following
@@ -24,7 +23,7 @@ struct RetentionForecast {
     }
 
     /// When each snapshot is removed, in the order of the verdicts; nil where that cannot be said.
-    mutating func ends(of verdicts: [Retention.Verdict]) -> [Timestamp?] {
+    package mutating func ends(of verdicts: [Retention.Verdict]) -> [Timestamp?] {
         let times = verdicts.map(\.snapshot.labels.takenAt)
         // Where the clock was set, spans are out of order.
         guard let newest = times.last, newest <= self.next, zip(times, times.dropFirst()).allSatisfy({ $0 <= $1 }) else {
