@@ -32,13 +32,16 @@ struct BackupLifecycleTests {
     }
 }
 
-/// Six successive clusters of one name. Each is applied, used, and deleted or lost. Any step may meet a transient error.
+/// Six successive clusters of one name. Each is applied, used, and deleted or lost. Any step may meet a transient error of a
+/// bucket, and a restart of the controller.
 private struct LifecycleRun {
     enum Step: CaseIterable {
         case applyPlain, applyAuto, applyRestore, applyRestoreAndAuto, applySuperseding
         case write, snapshot, changeStore, changeRecipients, removePredecessors
         /// Deletes the cluster with the policy Retain, and applies the same spec.
         case applyAgain
+        /// Creates a new `EtcdRestore`, or one that has already run.
+        case restore, restoreAgain
         case deleteRetaining, deleteAfterSnapshot, deleteWithData
         /// The controller sees the deletion, and the data goes with the namespace.
         case loseNamespace
@@ -52,6 +55,7 @@ private struct LifecycleRun {
     ]
     private static let uses: [Step] = [
         .write, .write, .snapshot, .snapshot, .snapshot, .changeStore, .changeRecipients, .removePredecessors, .applyAgain,
+        .restore, .restoreAgain,
     ]
     private static let endings: [Step] = [
         .deleteRetaining, .deleteAfterSnapshot, .deleteWithData, .deleteWithData, .loseNamespace, .loseEverything,
@@ -87,7 +91,7 @@ private struct LifecycleRun {
     mutating func play() async throws {
         let beginnings = Self.beginnings.shuffled(using: &self.random)
         let endings = Self.endings.shuffled(using: &self.random)
-        let useCounts: [Int] = [0, 3, 5, 7, 9, 9].shuffled(using: &self.random)
+        let useCounts: [Int] = [0, 3, 5, 7, 9, 11].shuffled(using: &self.random)
         for life in beginnings.indices {
             let uses = Array(Self.uses.shuffled(using: &self.random).prefix(useCounts[life]))
             try await self.take(beginnings[life])
@@ -100,7 +104,8 @@ private struct LifecycleRun {
         guard self.world.ledger.violations.isEmpty else { return }
         let fault = self.injectFault()
         self.steps.insert(step)
-        self.trace.append("\(step), \(fault)")
+        self.world.turnsUntilRestart = Int.random(in: 0..<20, using: &self.random)
+        self.trace.append("\(step), \(fault), restart after \(self.world.turnsUntilRestart) turns")
         switch step {
         case .applyPlain, .applyAuto, .applyRestore, .applyRestoreAndAuto, .applySuperseding: try await self.apply(step)
         case .write: self.world.write()
@@ -109,6 +114,8 @@ private struct LifecycleRun {
         case .changeRecipients: try await self.changeRecipients()
         case .removePredecessors: try await self.removePredecessors()
         case .applyAgain: try await self.applyAgain()
+        case .restore: try await self.restore()
+        case .restoreAgain: try await self.restoreAgain()
         case .deleteRetaining: try await self.delete(.retain)
         case .deleteAfterSnapshot: try await self.delete(.snapshotThenDelete)
         case .deleteWithData: try await self.delete(.delete)
@@ -162,6 +169,24 @@ private struct LifecycleRun {
         self.requireRunning()
     }
 
+    private mutating func restore() async throws {
+        try await self.takeSnapshot()
+        guard let status = self.world.cluster?.status,
+            self.world.lastInput?.observed.snapshots?.snapshots.last?.labels.clusterID == status.clusterID
+        else { return }
+        let fault = self.injectFault()
+        self.trace.append("  restores, \(fault)")
+        self.world.requestRestore(named: "restore-\(self.trace.count)")
+        try await self.world.settle()
+        self.requireRunning()
+    }
+
+    private mutating func restoreAgain() async throws {
+        guard let name = self.world.ledger.memberData?.restoreNames.min() else { return }
+        self.world.requestRestore(named: name)
+        try await self.world.settle()
+    }
+
     private mutating func requireRunning() {
         guard !self.world.isRunning else { return }
         let reasons = self.world.cluster?.status.blocked.map(\.reason) ?? []
@@ -184,7 +209,9 @@ private struct LifecycleRun {
 
     private mutating func changeStore() async throws {
         let current = self.backup.store.s3?.bucket
-        let store = S3StoreSpec(bucket: LifecycleBuckets.names.first { $0 != current } ?? "")
+        // Without a bucket, the store is the default directory.
+        let choices: [S3StoreSpec?] = LifecycleBuckets.names.map { S3StoreSpec(bucket: $0) } + [nil]
+        let store = choices.filter { $0?.bucket != current }.shuffled(using: &self.random)[0]
         self.backup.store.s3 = store
         self.world.edit { $0.backup?.store.s3 = store }
         try await self.world.settle()

@@ -153,7 +153,7 @@ final class LifecycleMembers: Runtime, NamespacedRuntime, EtcdConnector {
     func retire(
         _ member: String, of cluster: RuntimeConfiguration, label: String
     ) async throws(RuntimeError) -> String? { throw Self.refusal }
-    func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) { throw Self.refusal }
+    func deleteData(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func needsData(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin
     ) async throws(RuntimeError) -> DataRequest? { throw Self.refusal }

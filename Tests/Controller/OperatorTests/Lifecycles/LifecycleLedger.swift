@@ -2,19 +2,21 @@
 /// manifest, ownership mark or cluster ID, so it cannot share a mistake with `SnapshotLineage`.
 struct LifecycleLedger {
     struct Contents {
-        /// The timelines that the data descends from, and last its own. An empty start and a restore each begin one.
+        /// The timelines that the data descends from, and last its own. An empty start and a bootstrap restore each begin one.
         var lineage: [Int]
         /// A unique number for each write.
         var writes: [Int] = []
         /// The sources of the `spec.bootstrap.restore` requests that the data has been through.
         var requests: Set<String> = []
+        /// The names of the `EtcdRestore` requests that it has been through.
+        var restoreNames: Set<String> = []
 
         var timeline: Int { self.lineage.last ?? 0 }
     }
 
     struct Snapshot {
         var uri: String
-        /// The index of its bucket.
+        /// The index of its store.
         var store: Int
         var contents: Contents
         /// The index of the identity that opens it; nil if it is not encrypted.
@@ -23,12 +25,12 @@ struct LifecycleLedger {
 
     /// What a run must have led to for its checks to mean anything.
     enum Effect: CaseIterable {
-        case emptyStart, automaticRestore, requestedRestore, removalByRetention, removalByUser
+        case emptyStart, automaticRestore, requestedRestore, restoreInPlace, removalByRetention, removalByUser
     }
 
     /// The data in the members' directories; nil if there is none.
     var memberData: Contents?
-    /// The snapshots of both stores, oldest first.
+    /// The snapshots of all stores, oldest first.
     private(set) var snapshots: [Snapshot] = []
     var violations: [String] = []
     private(set) var effects: Set<Effect> = []
@@ -94,6 +96,19 @@ struct LifecycleLedger {
         contents.lineage.append(self.nextNumber())
         self.memberData = contents
         self.effects.insert(request == nil ? .automaticRestore : .requestedRestore)
+    }
+
+    /// - Parameter request: The name of the `EtcdRestore`.
+    mutating func recordRestoreInPlace(from uri: String?, request: String) {
+        guard var data = self.memberData, let source = self.snapshots.first(where: { $0.uri == uri })?.contents else {
+            self.violations.append("\(request) restores \(uri ?? "no snapshot"), which is in no store")
+            return
+        }
+        if !data.restoreNames.insert(request).inserted { self.violations.append("the EtcdRestore \(request) ran again") }
+        if source.timeline != data.timeline { self.violations.append("\(request) restored another cluster's \(uri ?? "")") }
+        data.writes = source.writes
+        self.memberData = data
+        self.effects.insert(.restoreInPlace)
     }
 
     /// Adds the new snapshots of a store, and requires a reason for each one that is gone.

@@ -14,18 +14,23 @@ import WALArchive
 @testable import Planning
 
 /// Runs `decide` for successive clusters of one name. `LiveExecutor` lists, writes, restores, removes and releases their
-/// snapshots in buckets in memory. `ModelCluster` stands in for the members.
+/// snapshots in two buckets and the default directory store, all in memory. `ModelCluster` stands in for the members.
 struct LifecycleWorld {
     /// Nil between a deletion or loss and the next apply.
     var cluster: EtcdCluster?
     var ledger = LifecycleLedger()
+    /// After how many turns the controller restarts and loses its memory; negative for never.
+    var turnsUntilRestart = -1
     let fault: TransientFault
     let members: LifecycleMembers
 
     private let fixtures: LifecycleFixtures
     private let clock: TestClock
     private let buckets: LifecycleBuckets
-    private let executor: LiveExecutor
+    private let disk: SimulatedDisk
+    /// The buckets, and then the directory.
+    private let stores: [any BackupFiles]
+    private var executor: LiveExecutor
     private var model = ModelCluster(name: "orders")
     private var memory = ClusterMemory()
     private var requests = Requests()
@@ -50,10 +55,18 @@ struct LifecycleWorld {
         self.fixtures = fixtures
         self.clock = clock
         self.buckets = buckets
-        self.executor = LiveExecutor(
+        self.disk = disk
+        self.stores = (buckets.stores as [any BackupFiles]) + [DirectoryFiles(path: "/backups/orders", disk: disk)]
+        self.executor = Self.executor(members, buckets, disk, clock)
+    }
+
+    private static func executor(
+        _ members: LifecycleMembers, _ buckets: LifecycleBuckets, _ disk: SimulatedDisk, _ clock: TestClock
+    ) -> LiveExecutor {
+        LiveExecutor(
             runtime: members, connector: members, archives: LogArchives(disk: disk, clock: clock), clock: clock,
             disk: BackupDisk(disk, stores: buckets, scratch: "/fetched", keeps: .zero), buckets: buckets,
-            boundsStoreWaits: false)
+            freeBytes: { _ in nil }, boundsStoreWaits: false)
     }
 
     var isRunning: Bool { self.cluster?.status.phase == .running && self.cluster?.status.operation == nil }
@@ -88,6 +101,14 @@ struct LifecycleWorld {
         self.requests.snapshots.append(EtcdSnapshot(metadata: metadata, spec: EtcdSnapshotSpec(clusterRef: "orders")))
     }
 
+    /// Creates an approved `EtcdRestore` of the newest snapshot.
+    mutating func requestRestore(named name: String) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.metadata.creationTimestamp = self.clock.now()
+        restore.spec.approved = true
+        self.requests.restores.append(restore)
+    }
+
     mutating func requestDeletion(_ policy: DeletionPolicy) {
         self.edit { $0.deletionPolicy = policy }
         let time = self.cluster?.metadata.deletionTimestamp ?? self.clock.now()
@@ -108,7 +129,7 @@ struct LifecycleWorld {
 
     // MARK: The controller
 
-    /// Reconciles until nothing is left to do, or for as long as a transient error could explain a wait. Snapshot requests that
+    /// Reconciles until nothing is left to do, or for as long as a transient error could explain a wait. Requests that
     /// are still open then are dropped.
     mutating func settle() async throws {
         // The last listing expires, so that every step makes requests.
@@ -121,7 +142,7 @@ struct LifecycleWorld {
             if self.clock.now() > deadline, isDeleted || cluster.status.operation == nil { break }
             let decision = try await self.reconcile(cluster)
             let isBusy = decision.action != nil || decision.requeueAfter < .milliseconds(100)
-            let isWaiting = !self.requests.snapshots.isEmpty || self.lastInput?.observed.storeTrouble != nil
+            let isWaiting = self.requests != Requests() || self.lastInput?.observed.storeTrouble != nil
             idleTurns = self.isRunning && !isBusy && !isWaiting ? idleTurns + 1 : 0
             self.advance(by: isBusy || idleTurns > 0 ? .seconds(1) : .seconds(20))
         }
@@ -135,6 +156,11 @@ struct LifecycleWorld {
     }
 
     private mutating func reconcile(_ stored: EtcdCluster) async throws -> Decision {
+        if self.turnsUntilRestart == 0 {
+            self.executor = Self.executor(self.members, self.buckets, self.disk, self.clock)
+            self.memory = ClusterMemory()
+        }
+        self.turnsUntilRestart -= 1
         var cluster = stored
         let now = self.clock.now()
         self.model.converge()
@@ -186,8 +212,15 @@ struct LifecycleWorld {
         switch action {
         case .start: self.ledger.recordStart(store: store, isAuto: isAuto)
         case .restore(_, let uri, let options):
-            self.ledger.recordRestore(from: uri, request: options.from, store: store, isAuto: isAuto)
-        case .deleteData: self.loseMemberData()
+            if let request = self.requests.restores.first {
+                self.ledger.recordRestoreInPlace(from: uri, request: request.metadata.name)
+            } else {
+                self.ledger.recordRestore(from: uri, request: options.from, store: store, isAuto: isAuto)
+            }
+        case .deleteData:
+            // It removes spools, whose former path is that of the directory store.
+            _ = try await self.executor.perform(action, on: cluster)
+            self.loseMemberData()
         default: break
         }
         return outcome
@@ -202,23 +235,23 @@ struct LifecycleWorld {
         let store = Self.store(of: cluster)
         let recipient = cluster.spec.backup?.encryption?.recipients.first
         let key = self.fixtures.identities.firstIndex { $0.recipient.description == recipient }
-        let uri = "\(self.buckets.stores[store].uri)/\(name).snapshot"
+        let uri = "\(self.stores[store].uri)/\(name).snapshot"
         self.ledger.recordAttempt(LifecycleLedger.Snapshot(uri: uri, store: store, contents: contents, key: key))
     }
 
-    /// The index of the cluster's bucket.
+    /// The index of the cluster's store.
     static func store(of cluster: EtcdCluster) -> Int {
-        LifecycleBuckets.names.firstIndex(of: cluster.spec.backup?.store.s3?.bucket ?? "") ?? 0
+        LifecycleBuckets.names.firstIndex(of: cluster.spec.backup?.store.s3?.bucket ?? "") ?? LifecycleBuckets.names.count
     }
 
     // MARK: Checks
 
-    /// Compares both stores with the ledger, and opens every snapshot that is new or was written to.
+    /// Compares all stores with the ledger, and opens every snapshot that is new or was written to.
     private mutating func checkStores() async throws {
         let fault = self.fault
         fault.setSuspended(true)
         defer { fault.setSuspended(false) }
-        for (store, files) in self.buckets.stores.enumerated() {
+        for (store, files) in self.stores.enumerated() {
             let reader = FileSnapshotStore(
                 files: files, path: files.uri, disk: SimulatedDisk(seed: 1), known: self.known,
                 inspect: SnapshotInspector.inspect)
@@ -231,7 +264,8 @@ struct LifecycleWorld {
     }
 
     private mutating func checkContents(of snapshot: LifecycleLedger.Snapshot) throws {
-        let (files, name) = try self.buckets.files(at: snapshot.uri)
+        let files = self.stores[snapshot.store]
+        let name = String(snapshot.uri.dropFirst(files.uri.count + 1))
         guard let file = try files.stat(name), self.openedTags[snapshot.uri] != file.tag else { return }
         self.openedTags[snapshot.uri] = file.tag
         let bytes = try files.read(name, at: 0, count: Int(file.size))
