@@ -70,10 +70,9 @@ import YAML
         #expect(!["/data/controller/backups-old", "/data/orders", "/tmp"].contains(where: mounts.isDurable))
     }
 
-    private static let helm = (ProcessEnvironment.variable("PATH") ?? "").split(separator: ":").map { "\($0)/helm" }
-        .first { (try? RealDisk().stat($0)) != nil }
+    private static let helm = Repository.tool("helm")
 
-    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "helm is not on PATH"))
+    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "no helm; run scripts/setup"))
     func chart() async throws {
         let output = try await Command.run(
             try #require(Self.helm), ["template", "quorate", "\(Manifests.directory)/chart", "--namespace", "quorate-system"])

@@ -11,14 +11,11 @@ import Testing
 
 /// What Kubernetes' own client makes of the API.
 @Suite struct KubectlTests {
-    static let kubectl = ["/usr/bin/kubectl", "/usr/local/bin/kubectl"].first { (path: String) in
-        unsafe access(path, X_OK) == 0
-    }
-
+    static let kubectl = Repository.tool("kubectl")
     static let isRequired = unsafe getenv("CI") != nil
 
     @Test(.enabled(if: Self.kubectl != nil || Self.isRequired)) func followsAWholeLife() async throws {
-        let kubectl = try #require(Self.kubectl, "kubectl is not installed")
+        let kubectl = try #require(Self.kubectl, "kubectl is missing; run scripts/setup")
         let directory = try TemporaryDirectory()
         let file = "\(directory.path)/orders.yaml"
         let spec = """

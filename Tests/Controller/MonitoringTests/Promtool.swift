@@ -3,10 +3,7 @@ import TestSupport
 
 /// Prometheus' own check of rules. `scripts/setup` installs it.
 enum Promtool {
-    private static let path: String? = {
-        let folders = unsafe getenv("PATH").map { unsafe String(cString: $0) } ?? "/usr/bin"
-        return folders.split(separator: ":").map { "\($0)/promtool" }.first { unsafe access($0, X_OK) == 0 }
-    }()
+    private static let path = Repository.tool("promtool")
 
     /// Whether its tests are to run: it is here, or it must be (`CI` is set), and then its lack fails.
     static var isEnabled: Bool { unsafe getenv("CI") != nil || Self.path != nil }

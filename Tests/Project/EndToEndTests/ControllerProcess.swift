@@ -69,8 +69,12 @@ enum Quorate {
 
     /// Arguments of `env`: where to run, and what only this test's processes see.
     static func environment(_ directory: String) -> [String] {
-        ["-C", directory, "NO_COLOR=1", "XDG_RUNTIME_DIR=\(directory)/run"]
+        ["-C", directory, "NO_COLOR=1", "XDG_RUNTIME_DIR=\(directory)/run", "PATH=\(Self.searchPath)"]
     }
+
+    /// Includes etcd 3.4, because the spec of an adopted 3.4 cluster names that engine without a `binaryDirectory`.
+    private static let searchPath = [ProcessInfo.processInfo.environment["PATH"], try? EtcdBinary.find(.v34).directory]
+        .compactMap { $0 }.joined(separator: ":")
 
     static func run(
         _ arguments: [String], in directory: String, server: String = "", timeout: Duration = hangTimeout

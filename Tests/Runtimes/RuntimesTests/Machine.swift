@@ -18,7 +18,7 @@ enum TestEngine: String, CaseIterable, CustomTestStringConvertible {
         let variable = self == .etcd34 ? "QUORATE_ETCD_34" : "QUORATE_ETCD_35"
         if let value = unsafe getenv(variable) { return unsafe String(cString: value) }
         let repository = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-        return self == .etcd34 ? "/usr/bin" : "/\(repository)/.tools/etcd-3.5"
+        return "/\(repository)/.tools/etcd-\(self.rawValue)"
     }
 
     var choice: EngineChoice {

@@ -72,7 +72,7 @@ public struct EtcdBinary: Sendable, Hashable {
 
     private static func directory(of version: EtcdVersion) -> String {
         if let value = unsafe getenv(Self.variable(of: version)) { return unsafe String(cString: value) }
-        return version == .v34 ? "/usr/bin" : "\(Self.repository)/.tools/etcd-\(version)"
+        return "\(Self.repository)/.tools/etcd-\(version)"
     }
 
     /// The directory of Package.swift.
