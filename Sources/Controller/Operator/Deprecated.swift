@@ -1,3 +1,4 @@
+public import Backups
 @_exported public import ClusterState
 public import ControllerRuntime
 public import EtcdAPI
@@ -5,7 +6,12 @@ public import Logging
 @_exported public import Planning
 public import Platform
 public import Resources
+public import Runtimes
 @_exported public import WALArchive
+
+@_exported public import struct Backups.ArchiveObservation
+@_exported public import struct Backups.LostLog
+@_exported public import struct Backups.SpooledLog
 
 // Former names, for packages that use the library products.
 
@@ -14,6 +20,20 @@ public import Resources
 @available(*, deprecated, renamed: "LiveObserver") public typealias LiveEyes = LiveObserver
 @available(*, deprecated, renamed: "LiveExecutor") public typealias LiveHands = LiveExecutor
 @available(*, deprecated, renamed: "StalenessReportingStore") public typealias ToldStore = StalenessReportingStore
+
+extension LiveExecutor {
+    @available(*, deprecated, message: "omit examine, which is never called: the executor reads snapshot files from disk")
+    public init(
+        runtime: any Runtime, connector: any EtcdConnector, store: @escaping @Sendable (BackupLocation) -> any SnapshotStore,
+        examine: @escaping @Sendable (String) async throws -> SnapshotManifest, archives: LogArchives,
+        authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
+        metrics: (any MetricsReader)? = nil
+    ) {
+        self.init(
+            runtime: runtime, connector: connector, store: store, archives: archives, authorities: authorities, clock: clock,
+            disk: disk, metrics: metrics)
+    }
+}
 
 extension ClusterController {
     @available(*, deprecated, renamed: "init(client:executor:clock:baseDirectory:zones:metrics:log:)")

@@ -24,3 +24,15 @@ extension ClusterMemory {
         set { self.metrics = newValue }
     }
 }
+
+// MARK: Removed without an equivalent
+
+extension ModelCluster {
+    @available(*, unavailable, message: "performing Action.proveSnapshot returns the result as Outcome.verified")
+    public var proof: Never { fatalError("unavailable") }
+}
+
+extension ClusterMemory {
+    @available(*, unavailable, message: "use verification, which holds only the last snapshot that was verified")
+    public var verified: Never { fatalError("unavailable") }
+}

@@ -42,7 +42,7 @@ public struct MutationTally: Sendable {
     public var silentlyCut = 0
     /// Refused without saying where.
     public var unplaced = 0
-    /// That took more than ``patience``.
+    /// That took more than ``timeout``.
     public var hangs = 0
     /// The first few of what must not be.
     public var problems: [String] = []
