@@ -181,7 +181,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
     ],
     "Testing": [
-        Module("Mutations", "Bolt Digests EtcdWire HTTPServer Platform Recovery Store WriteAheadLog"),
+        Module("Mutations", "Backups Bolt Codecs Digests EtcdWire HTTPServer Platform Recovery Store WALArchive WriteAheadLog"),
         Module("TestSupport", "Platform"),
         Module("LinearizabilityTests", "EtcdWire Linearizability Platform Store", exclude: ["Histories"]),
         Module("SimulationTests", "ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),

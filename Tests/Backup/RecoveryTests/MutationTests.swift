@@ -1,3 +1,4 @@
+import Codecs
 import Glibc
 import Mutations
 import Platform
@@ -91,6 +92,34 @@ enum Environment {
             "flip", "set", "number", "zero", "noise", "duplicate", "swap", "older", "truncate", "remove", "insert",
         ]
         #expect(kinds == all)
+    }
+
+    @Test(arguments: [FuzzTarget.age, .gzip, .zstd, .zip])
+    func damagedBackupsNeverDecodeToOtherData(target: FuzzTarget) throws {
+        func decode(_ bytes: [UInt8]) -> [UInt8]? {
+            target == .zip ? FuzzTarget.decodeZip(bytes) : FuzzTarget.decodeStream(bytes)
+        }
+        var random = SeededRandom(seed: Self.seed)
+        for specimen in try target.seeds().map({ Specimen($0) }) {
+            #expect(decode(specimen.bytes) == FuzzTarget.seedContent)
+            for _ in 0..<Self.count / 20 {
+                let mutation = Mutation.draw(specimen, &random)
+                let bytes = mutation.damage(specimen)
+                // Without its magic number, a file is passed on as plain data.
+                guard let content = decode(bytes), ContentFormat(of: bytes) != nil else { continue }
+                // gzip cannot detect the loss of a whole member.
+                let isPartial = target == .gzip && FuzzTarget.seedContent.starts(with: content)
+                #expect(content == FuzzTarget.seedContent || isPartial, "seed \(Self.seed): \(mutation)")
+            }
+        }
+    }
+
+    @Test func damagedArchiveFilesNeverTrap() throws {
+        var random = SeededRandom(seed: Self.seed)
+        for specimen in try FuzzTarget.archive.seeds().map({ Specimen($0) }) {
+            #expect(FuzzTarget.readArchiveFile(specimen.bytes))
+            for _ in 0..<Self.count / 20 { FuzzTarget.archive.run(Mutation.draw(specimen, &random).damage(specimen)) }
+        }
     }
 
     /// What fuzzing began with, and what it once failed on.

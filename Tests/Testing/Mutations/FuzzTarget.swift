@@ -28,6 +28,12 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
     case http2
     /// Members, versions and states that are kept as JSON.
     case json
+    /// An encrypted or compressed backup. They share a reader that recognizes the format, and differ in their seeds.
+    case age, gzip, zstd
+    /// A zip archive with one snapshot.
+    case zip
+    /// A piece, manifest, start file or timestamp file of a WAL archive, with the checksum of its JSON corrected.
+    case archive
 
     /// More bytes than this say nothing new.
     public static let limit = 1 << 20
@@ -45,6 +51,9 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
         case .peer: Self.peer(bytes)
         case .http2: Self.http2(bytes)
         case .json: Self.json(bytes)
+        case .age, .gzip, .zstd: _ = Self.decodeStream(bytes)
+        case .zip: _ = Self.decodeZip(bytes)
+        case .archive: _ = Self.readArchiveFile(bytes)
         }
     }
 
@@ -69,6 +78,11 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
             return samples.enumerated().map { [UInt8($0)] + $1.encoded() }
         case .peer: return Self.peerSeeds()
         case .http2: return Self.http2Seeds()
+        case .age: return Self.ageSeeds()
+        case .gzip: return Self.gzipSeeds()
+        case .zstd: return try Self.zstdSeeds()
+        case .zip: return Self.zipSeeds()
+        case .archive: return try Self.archiveSeeds()
         case .json:
             let member = ClusterMember(id: 7, peerURLs: ["http://h:1"], name: "m", clientURLs: ["http://h:2"])
             let tree = V2Membership(members: [member], removed: [8], clusterVersion: "3.5.0")
