@@ -28,4 +28,5 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/cache
       - run: .ci/run

@@ -1,0 +1,59 @@
+# The checks that take too long for every push.
+name: Scheduled
+
+on:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: scheduled-${{ github.ref }}
+
+jobs:
+  check:
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [long, sanitize, fuzz]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: swift:6.3.1-bookworm
+      # Tests create network and mount namespaces, and leave orphaned members for an init process to reap.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # The other checks compile the dependencies with their own flags.
+      - if: matrix.check == 'long'
+        uses: ./.github/actions/cache
+      - run: scripts/setup python3
+
+      - if: matrix.check == 'long'
+        run: |
+          scripts/dependency-cache restore
+          scripts/test --long
+
+      - if: matrix.check == 'sanitize'
+        run: scripts/sanitize
+
+      - name: Continue with the last run's corpus
+        if: matrix.check == 'fuzz'
+        uses: actions/cache@v5
+        with:
+          path: Fuzz/.build/corpus
+          key: fuzz-corpus-${{ github.run_id }}
+          restore-keys: fuzz-corpus-
+      - if: matrix.check == 'fuzz'
+        run: scripts/fuzz all 300
+      - if: failure() && matrix.check == 'fuzz'
+        uses: actions/upload-artifact@v6
+        with:
+          name: failing-inputs
+          path: Fuzz/Corpus/
