@@ -106,11 +106,12 @@ private struct SoundPoints {
 
 @Suite("The catalog of a backup store")
 struct CatalogTests {
-    private static let seeds = UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 8)
+    /// Seed 16 damages the last segment of a path, and restores to a time in the segment before it.
+    private static let seeds = Set(0..<UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 8)).union([16]).sorted()
 
     @Test(
         "What it offers restores to the model's data, no sound point is refused, and retention keeps its window",
-        arguments: 0..<Self.seeds)
+        arguments: Self.seeds)
     func randomHistories(seed: UInt64) async throws {
         let history = try await BackupHistory(seed: seed, isBucket: seed % 2 == 1)
         #expect(history.brokenPromises == [], "seed \(seed)")

@@ -95,9 +95,9 @@ struct CatalogRestore {
             }
             if try self.reader.dateSnapshots(of: path) { continue }
             // Only reading shows where the last segment ends. The replay checks the other segments, so that the WAL is
-            // downloaded once.
+            // downloaded once. If the last one is damaged, the recovery window ends in the one before it.
             var ends = path
-            ends.segments = Array(path.segments.suffix(1))
+            ends.segments = Array(path.segments[(path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes } ?? 0)...])
             if try self.reader.verify(ends, checksHash: !self.request.skipsHashCheck) { continue }
             if let error = self.unreadableFile(lowering: path, to: target) { throw error }
             var request = try self.request(along: path, to: target)
