@@ -133,9 +133,10 @@ extension SnapshotOwner {
             || status.operation?.type == .restore || status.lastRestore != nil
         self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
         self.predecessorUID = status.lastRestore?.predecessorUID
-        // A cluster that is still waiting to be created takes nothing from another, and a deleted one does not take back what
-        // it has released.
-        self.claimsStore = (status.token != nil || status.clusterID != nil) && cluster.metadata.deletionTimestamp == nil
+        // A cluster that is still waiting to be created takes nothing from another, and one that is deleted or released does
+        // not take back what it has given up.
+        let isLeaving = cluster.metadata.deletionTimestamp != nil || ReleaseRequest.isGiven(to: cluster.metadata)
+        self.claimsStore = (status.token != nil || status.clusterID != nil) && !isLeaving
     }
 }
 

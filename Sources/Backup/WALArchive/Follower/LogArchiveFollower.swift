@@ -115,9 +115,9 @@ actor LogArchiveFollower {
     /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.
     var flushWarning: String? {
         if let unsent = self.unsent { return unsent }
-        guard self.spooled == nil else { return nil }
+        guard self.spooled == nil || self.local?.failure != nil || self.mayHaveMoreRecords else { return nil }
         return "the last entries of the WAL in \(self.source.log) may not be archived: "
-            + (self.local?.failure ?? "the WAL or the backup store could not be read")
+            + (self.local?.failure ?? "the WAL or the backup store could not be read to the end")
     }
 
     /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.

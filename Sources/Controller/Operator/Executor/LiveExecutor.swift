@@ -152,7 +152,9 @@ extension LiveObserver {
         guard let deletedAt = cluster.metadata.deletionTimestamp, cluster.status.clusterID != nil,
             !self.archives.isFollowing(cluster.storeKey)
         else { return nil }
-        let readable = observed.processes.filter { $0.data == .present && !$0.isUnreachable }
+        let present = observed.processes.filter { $0.data == .present && !$0.isUnreachable }
+        // A member that was not stopped by the controller has an output: it crashed, or its pod is gone.
+        let readable = present.contains { $0.lastOutput == nil } ? present.filter { $0.lastOutput == nil } : present
         for member in cluster.status.members.sorted(by: { $0.raftIndex > $1.raftIndex }) where member.state != .removing {
             guard let process = readable.first(where: { $0.place.name == member.name }) else { continue }
             return (process, LogArchiver.Commit(index: member.raftIndex, at: deletedAt, by: UInt64(member.id, radix: 16)))
@@ -270,6 +272,8 @@ extension KeptSnapshots {
     /// Nil where there are none, or one of them cannot be read: it may be the oldest.
     /// A predecessor's snapshots are left out, so that its archives are not pruned.
     fileprivate init?(_ observed: ObservedCluster, _ cluster: EtcdCluster) {
+        // A cluster that is giving up its store may no longer list the snapshots that it has already released.
+        guard cluster.metadata.deletionTimestamp == nil, !ReleaseRequest.isGiven(to: cluster.metadata) else { return nil }
         let results = cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
         let own = SnapshotLineage(cluster, cluster.status, observed.snapshots).own
         let usable = BackupCatalog(StoreContents(snapshots: own), results).usableSnapshots
