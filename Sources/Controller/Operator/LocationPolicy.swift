@@ -133,7 +133,11 @@ public struct LocationPolicy: Sendable {
     /// It does not name the other namespace.
     private func obstacle(to path: String, for namespace: String, _ usage: Usage) -> String? {
         func overlaps(_ other: String) -> Bool { Self.isWithin(path, other) || Self.isWithin(other, path) }
-        if self.reserved.contains(where: overlaps) { return "is reserved for the operator" }
+        // The copies that drills make of a namespace's clusters have their backups there.
+        let drills = Self.canonical("\(self.base)/drill-stores")
+        if self.reserved.contains(where: overlaps) || overlaps(drills) && !Self.isWithin(path, "\(drills)/\(namespace)") {
+            return "is reserved for the operator"
+        }
         return usage.owners.contains { $0.value != namespace && overlaps($0.key) } ? "belongs to another namespace" : nil
     }
 

@@ -72,7 +72,7 @@ public protocol Runtime: RuntimeReader {
     ) async throws(RuntimeError) -> MemberProcess
 
     /// Ends a member's process: an orderly stop, then, after `grace`, a kill. Returns when it is gone.
-    /// With a `grace` of zero, it is killed without warning.
+    /// With a `grace` of zero, it is killed without warning, and counts as crashed.
     func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError)
 
     /// Moves a stopped member's data and place aside, under the cluster's `removed/` directory, and frees its ports.

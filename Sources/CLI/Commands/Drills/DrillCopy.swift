@@ -29,7 +29,8 @@ enum DrillCopy {
         do {
             let (copy, notes) = cluster.localCopy(in: directory.path, from: source.uri) { absolutePath($0, from: base) }
             try self.requireSpace(
-                for: source.sizeBytes, members: cluster.spec.replicas + 2, in: directory.path,
+                for: source.sizeBytes, members: cluster.spec.replicas + 2, free: freeBytes(at: directory.path),
+                in: directory.path,
                 remedy: "set TMPDIR to another directory")
             note("Creating a copy of \(cluster.metadata.name) in \(directory.path). \(source.text)\n")
             try ControllerStage.write(copy, to: directory.spec, disk)
@@ -51,10 +52,12 @@ enum DrillCopy {
 
     /// Refuses where the copy could fill the disk, which may be that of members that people use.
     /// - Parameter members: How many members may have their data there. A scale-up adds two.
-    static func requireSpace(for snapshot: Int64, members: Int, in path: String, remedy: String) throws(CommandError) {
+    static func requireSpace(
+        for snapshot: Int64, members: Int, free: Int64?, in path: String, remedy: String
+    ) throws(CommandError) {
         // Each member has the snapshot, its log, and what a drill adds to both.
         let need = Int64(members) * (snapshot * 4 + 128 << 20)
-        guard let free = freeBytes(at: path), free < need else { return }
+        guard let free, free < need else { return }
         throw CommandError(
             .unsafe,
             "\(path) has \(Human.bytes(free)) free, but the copy may need \(Human.bytes(need)); \(remedy)")

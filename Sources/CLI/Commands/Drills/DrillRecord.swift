@@ -19,6 +19,7 @@ struct DrillRecord: Sendable {
         run.spec.timeZone = nil
         run.spec.suspend = false
         run.requestedTarget = target
+        if target == .live { run.requestExpiry = now + OneTimeRequests.timeout }
         let created = try await ControllerClient.with(server) {
             try await $0.create(run, for: template ?? spec.clusterRef, at: now)
         }

@@ -15,6 +15,9 @@ struct DrillRunner: Sendable {
     /// How long a drill waits for copies to be deleted. Their deletion continues after that.
     private static let removalTimeout: Duration = .seconds(120)
     private static let pollInterval: Duration = .milliseconds(500)
+    /// The history of a drill's requests is in the controller's memory, so its duration and its load are limited.
+    private static let maxSeconds = 3600
+    private static let maxRequests = 1_000_000
 
     /// The controller's base directory. Reports are written to `drills` in it.
     let directory: String
@@ -46,6 +49,11 @@ struct DrillRunner: Sendable {
                 while await !self.isDeleted(key, objects) { try await self.clock.sleep(for: Self.pollInterval) }
                 return nil
             }
+            group.addTask {
+                let seconds = min(Self.maxSeconds, Self.maxRequests / max(1, spec.load.writes + spec.load.reads))
+                try await self.clock.sleep(for: .seconds(seconds))
+                throw DrillError(.failed, "it reached its limit of \(seconds) s; use fewer steps, or a lower spec.load")
+            }
             defer { group.cancelAll() }
             guard let report = try await group.next() ?? nil else { throw DrillError(.failed, "its object was deleted") }
             return report
@@ -71,8 +79,18 @@ struct DrillRunner: Sendable {
         let (source, kind) = (try DrillCopy.source(of: cluster), cluster.spec.runtime.kind)
         // On other runtimes, the controller's disk holds only the copy's backups and the database that is being restored.
         try DrillCopy.requireSpace(
-            for: source.sizeBytes, members: kind == .processes ? cluster.spec.replicas + 2 : 1, in: self.directory,
+            for: source.sizeBytes, members: kind == .processes ? cluster.spec.replicas + 2 : 1,
+            free: freeBytes(at: self.directory), in: self.directory,
             remedy: "give the controller more disk space")
+        if let names = cluster.spec.runtime.hosts?.names {
+            // The copy shares each host's disk with a real member.
+            for host in try await objects.list(EtcdHost.self).items
+            where host.status.ready && (names.isEmpty || names.contains(host.metadata.name)) {
+                try DrillCopy.requireSpace(
+                    for: source.sizeBytes, members: 1, free: host.status.free, in: "the host \(host.metadata.name)",
+                    remedy: "free some space there, or add --runtime local")
+            }
+        }
         let (uid, base) = (newUID(), cluster.metadata.annotations[baseDirectoryAnnotation] ?? self.directory)
         // The operator remembers the namespace of every store for good, so all copies in a namespace use one path.
         let (desired, notes) = cluster.runtimeCopy(

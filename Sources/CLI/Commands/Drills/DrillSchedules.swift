@@ -23,16 +23,18 @@ struct DrillSchedules: Sendable {
     /// Runs until the task is cancelled.
     func follow(_ objects: ObjectStore) async {
         defer { self.metrics.update([]) }
-        // An earlier leader may have been killed during a drill.
-        var mayHaveCopies = true
+        // An earlier leader may have been killed during a drill, and a copy whose creation timed out may appear later.
+        var nextSweep = Duration.zero
         while !Task.isCancelled {
-            if mayHaveCopies { mayHaveCopies = (try? await self.runner.removeCopies(objects).isEmpty) != true }
+            if self.clock.uptime() >= nextSweep, (try? await self.runner.removeCopies(objects).isEmpty) == true {
+                nextSweep = self.clock.uptime() + .seconds(300)
+            }
             if let drills = try? await objects.list(EtcdDrill.self).items {
                 self.metrics.update(drills)
                 // The list is out of date after a drill has run.
                 if let drill = await self.next(of: drills, objects) {
                     await self.run(drill, objects)
-                    mayHaveCopies = true
+                    nextSweep = .zero
                 }
             }
             try? await self.clock.sleep(for: Self.interval)
@@ -88,7 +90,7 @@ struct DrillSchedules: Sendable {
         var spec = drill.spec
         let isLive = !isScheduled && drill.requestedTarget == .live
         if !isScheduled { spec.runtime = .cluster }
-        if isLive, let created = drill.metadata.creationTimestamp, self.clock.now() - created > OneTimeRequests.timeout {
+        if isLive, drill.requestExpiry.map({ $0 <= self.clock.now() }) ?? true {
             throw DrillError(.refused, "the request for a live drill expired before it could start")
         }
         try spec.check(on: cluster, isLive: isLive)

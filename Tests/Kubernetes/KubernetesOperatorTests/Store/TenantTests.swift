@@ -42,6 +42,7 @@ import YAML
         (Self.restoring("file:///data/controller/backups/orders"), "belongs to another namespace"),
         (Self.restoring("/data/controller/backups/shop.copy/../orders"), "must not contain .."),
         (Self.restoring("/data/controller/kubernetes"), "is reserved for the operator"),
+        ("backup: {store: {directory: {path: ./drill-stores/default}}}", "is reserved for the operator"),
         ("backup: {store: {s3: {bucket: etcd, prefix: default/orders}}}", "belongs to another namespace"),
         ("backup: {store: {directory: {path: ./backups/orders}}}", "belongs to another namespace"),
         ("tls: {client: {certFile: a, keyFile: ./secrets.key, caFile: c}}", "is reserved for the operator"),
