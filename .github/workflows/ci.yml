@@ -29,4 +29,7 @@ jobs:
       - name: Let root use the runner's checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/cache
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.2.0
       - run: .ci/run

@@ -72,7 +72,7 @@ import YAML
 
     private static let helm = Repository.tool("helm")
 
-    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "no helm; run scripts/setup"))
+    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "helm is not installed"))
     func chart() async throws {
         let output = try await Command.run(
             try #require(Self.helm), ["template", "quorate", "\(Manifests.directory)/chart", "--namespace", "quorate-system"])
