@@ -205,6 +205,14 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Backups could not be verified for over a day, so it is unknown whether they can be restored."
       description: "Fix the cause that the condition names: the identity, the backup store or free space. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#backupverified"
+  - alert: EtcdDrillFailed
+    expr: max by (namespace, cluster, drill) (quorate_drill_failed) == 1
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A scheduled drill missed its objectives, or could not start."
+      description: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#drillfailed"
   - alert: EtcdOldBackupDamaged
     expr: "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1)"
     labels:

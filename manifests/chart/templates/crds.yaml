@@ -2831,8 +2831,14 @@ spec:
                 description: The IANA time zone of the schedule. The default is UTC.
               suspend:
                 type: boolean
-                description: While true, no scheduled snapshots are taken.
+                description: While true, no scheduled drills run.
                 default: false
+              runtime:
+                type: string
+                enum:
+                - Local
+                - Cluster
+                description: "Where the copy runs: Cluster for the cluster's own runtime, or Local for processes on the drill's host. The default is Cluster for pods, and otherwise Local."
               load:
                 type: object
                 properties:
