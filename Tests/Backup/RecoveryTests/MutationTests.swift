@@ -107,6 +107,8 @@ enum Environment {
                 let bytes = mutation.damage(specimen)
                 // Without its magic number, a file is passed on as plain data.
                 guard let content = decode(bytes), ContentFormat(of: bytes) != nil else { continue }
+                // So is the content of armor, in which the encoded magic number ends at byte 61.
+                if bytes.starts(with: "-----".utf8), !bytes.starts(with: specimen.bytes.prefix(61)) { continue }
                 // gzip cannot detect the loss of a whole member.
                 let isPartial = target == .gzip && FuzzTarget.seedContent.starts(with: content)
                 #expect(content == FuzzTarget.seedContent || isPartial, "seed \(Self.seed): \(mutation)")
