@@ -137,8 +137,8 @@ class AgedStore:
         form = {"sizeBytes": len(stored), "sha256": sha256(stored), "recipientIDs": [self.recipient[:16]]}
         segment.with_name(f"{segment.name}.stored.json").write_bytes(with_checksum(form))
 
-    def repeat_snapshots(self, count: int) -> None:
-        """Replaces the snapshots with `count` copies of them, a second apart."""
+    def repeat_snapshots(self, newest: int, count: int) -> None:
+        """Replaces the snapshots with `count` copies of the `newest` ones, a second apart."""
         originals = []
         for path in self.path.glob("*.manifest.json"):
             manifest = json.loads(path.read_bytes())
@@ -148,6 +148,7 @@ class AgedStore:
             file.unlink()
             path.unlink()
         originals.sort(key=lambda original: int(original[0]["number"]))
+        originals = originals[-newest:]
         previous = {"previous": "", "previousName": ""}
         for number in range(count):
             source, copy = divmod(number * len(originals), count)

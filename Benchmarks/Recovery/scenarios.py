@@ -58,7 +58,10 @@ def build_aged_store(environment: Environment, segments: int, snapshots: int) ->
     store = AgedStore(environment.store, f"default/{CLUSTER}/{environment.cluster()['metadata']['uid']}", environment.recipient)
     environment.stop()
     store.rewrite_archive(next(environment.members.glob("*/data/member/wal")))
-    store.repeat_snapshots(snapshots)
+    # The controller's own first snapshot is left out: its copies would get the names of the next one's.
+    store.repeat_snapshots(DAYS + 1, snapshots)
+    if (count := len(list(environment.store.glob("*.snapshot")))) != snapshots:
+        raise BenchmarkError(f"the aged store has {count} snapshots instead of {snapshots}")
     environment.bucket.rescan()
     # A controller indexes the snapshots that it finds.
     remove_spool(environment)
