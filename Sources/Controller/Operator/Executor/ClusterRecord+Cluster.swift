@@ -111,7 +111,9 @@ extension LiveExecutor {
         let sent = SentRecords.Sent(record: record, place: places.backups)
         guard self.sentRecords.begin(sent, now: self.clock.uptime()) else { return }
         let store = self.store(places.backups)
-        await self.listings.wait(atMost: .milliseconds(250)) {
+        // Every step of a restore changes the record, and clients have no cluster meanwhile.
+        let isUrgent = places.backups.isInBucket && cluster.status.operation?.type == .restore
+        await self.listings.wait(atMost: isUrgent ? .zero : .milliseconds(250)) {
             let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.writer)
             self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
         }

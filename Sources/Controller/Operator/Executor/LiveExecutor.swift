@@ -96,8 +96,10 @@ extension LiveObserver {
             let listings = self.archiveListings
         {
             let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
+            // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
+            let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
             observed.archives =
-                observed.storeTrouble == nil
+                observed.storeTrouble == nil && !isRestoring
                 ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss, damaged: damaged)
                 : listings.lastListing(of: places, damaged: damaged)
         }
