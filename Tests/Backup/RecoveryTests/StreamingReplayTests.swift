@@ -152,7 +152,9 @@ struct StreamingReplayTests {
         let bucket = try Self.bucket(of: backups, on: memory)
         let downloads = Mutex<[String: Int]>([:])
         let extent = Atomic<Int64>(0)
+        let lookups = Atomic(0)
         bucket.fail { operation, name in
+            if operation == .stat { lookups.add(1, ordering: .relaxed) }
             if operation == .read, name.hasSuffix(".wal") { downloads.withLock { $0[name, default: 0] += 1 } }
             return nil
         }
@@ -171,6 +173,9 @@ struct StreamingReplayTests {
             // Only the first and the last one are read before the replay.
             #expect(downloads.withLock { $0.values.count { $0 > 1 } } <= 2)
         }
+        // Closed segments are opened as they were listed.
+        let lookupCount = lookups.load(ordering: .relaxed)
+        #expect(lookupCount < 30)
         let usedMiB = extent.load(ordering: .relaxed) >> 20
         #expect(usedMiB > 100 && usedMiB < 150)
     }

@@ -69,10 +69,15 @@ public struct BackupDisk: Disk {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.open(path, mode) }
         guard case .read = mode else { throw DiskError("open", path, EROFS) }
         let (files, name) = try self.place(path, "open")
+        // Snapshots and closed WAL segments never change, so a listing that shows them saves a round trip for each opening.
+        let marker = name.firstRange(of: ".wal").map { "\(name[..<$0.upperBound]).manifest.json" } ?? name
+        let isImmutable =
+            (marker.hasSuffix(".wal.manifest.json") || marker.hasSuffix(".snapshot"))
+            && [marker, name].allSatisfy { self.listings?.files($0, of: files.uri)?.first?.name == $0 }
         let found =
             try name.isEmpty
             ? nil
-            : self.opensListed
+            : self.opensListed || isImmutable
                 ? self.file((files, name), path)
                 : DiskError.of("open", path) { () throws(BackupError) in try files.stat(name) }
         guard let file = found else { throw DiskError("open", path, ENOENT) }
