@@ -38,7 +38,12 @@ class RestoreResults:
 
 def measure_archiver(environment: Environment, keys: int) -> tuple[Cost, int]:
     """Returns the cost of the controller at 1,000 writes a second, and the bytes that were written."""
-    environment.lag()
+    # The first closed segment starts the hourly check of the archive, which would count 120 times too often.
+    with environment.measure_controller("a first segment, and the hourly check"):
+        environment.write(random.Random(5).choices(range(keys), k=4000))
+        environment.lag()
+        time.sleep(5)
+        wait_until_idle(environment)
     with environment.measure_controller("archiving 1,000 writes a second") as cost:
         written = environment.write(random.Random(3).choices(range(keys), k=1000 * LOAD_SECONDS), rate=1000)
         environment.lag()

@@ -11,7 +11,7 @@ extension ClusterPlans {
     /// What there is to restore a cluster from. Nothing is changed.
     /// - Parameter disk: Reads the WAL archives.
     public func backups(of cluster: EtcdCluster, disk: any Disk) async throws -> BackupReport {
-        var input = try await self.input(for: cluster)
+        var input = try await self.withoutArchiveListing.input(for: cluster)
         // A store that does not respond is not asked again for its archives.
         guard let snapshots = input.observed.snapshots?.snapshots, !snapshots.isEmpty else {
             return BackupAccount.report(input)

@@ -8,7 +8,7 @@ public import Resources
 /// to write with.
 public struct ClusterPlans: Sendable {
     private let objects: ObjectReader
-    private let observer: any ClusterObserver
+    private var observer: any ClusterObserver
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
@@ -46,6 +46,15 @@ public struct ClusterPlans: Sendable {
                 + "run `etcdctl auth disable` afterwards."
         }
         return plan
+    }
+
+    /// For a caller that lists the WAL archives itself. A week's archive takes about a hundred requests.
+    var withoutArchiveListing: ClusterPlans {
+        guard var observer = self.observer as? LiveObserver else { return self }
+        var plans = self
+        observer.archiveListings = nil
+        plans.observer = observer
+        return plans
     }
 
     /// What `decide` would be given now.
