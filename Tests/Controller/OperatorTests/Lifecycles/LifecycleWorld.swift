@@ -142,7 +142,8 @@ struct LifecycleWorld {
             if self.clock.now() > deadline, isDeleted || cluster.status.operation == nil { break }
             let decision = try await self.reconcile(cluster)
             let isBusy = decision.action != nil || decision.requeueAfter < .milliseconds(100)
-            let isWaiting = self.requests != Requests() || self.lastInput?.observed.storeTrouble != nil
+            var isWaiting = self.requests != Requests() || self.lastInput?.observed.storeTrouble != nil
+            if case .unknown? = self.lastInput?.observed.snapshots?.conflict { isWaiting = true }
             idleTurns = self.isRunning && !isBusy && !isWaiting ? idleTurns + 1 : 0
             self.advance(by: isBusy || idleTurns > 0 ? .seconds(1) : .seconds(20))
         }
