@@ -23,6 +23,7 @@ extension EndToEnd {
                 if try await stage.output("ls").contains("by-hand") { try await Self.expectAdopted(stage) }
                 if try await stage.output("ls", "data").contains("tuned") { try await Self.expectTuned(stage) }
                 if try await stage.output("ls", "data").contains("again") { try await Self.expectRestoreHistory(stage) }
+                if try await stage.output("ls").contains("drill.yaml") { try await Self.expectInterruptedDrill(stage) }
                 // Nothing was taken for foreign or broken on the way.
                 #expect(try await stage.output("find", "data", "-name", "removed") == "")
             } catch {
@@ -96,6 +97,15 @@ extension EndToEnd {
             let endpoints = try await stage.awaitsSettled("again", 1).endpoints.joined(separator: ",")
             let get = [stage.tools.etcdctl, "--endpoints=\(endpoints)", "get", "r/1", "--print-value-only"]
             #expect(try await stage.output(get) == "newer\n")
+        }
+
+        /// The drill that was running fails, and its copy is deleted.
+        private static func expectInterruptedDrill(_ stage: StoredStage) async throws {
+            try await poll(every: .milliseconds(200), "the drill has failed, and its copy is gone") {
+                let drill = try await stage.quorate("get", "ed", "once", "-o", "jsonpath={.spec.runtime} {.status.phase}").text
+                let directories = try await stage.output("ls", "data")
+                return drill.contains("Cluster Failed") && !directories.contains("-drill-") ? () : nil
+            }
         }
 
         /// The authority is the one that clients know.
