@@ -67,6 +67,8 @@ public final class LogArchiver {
     private let cluster: String
     private let settings: Settings
     private let disk: any Disk
+    /// Dates entries after they were read. Without it, they get the time at which their round began.
+    var clock: (any WallClock)?
     private var follower: LogFollower?
     private var source = ""
     private var entries = CommittedEntries(after: LogPosition(index: 0, term: 0))
@@ -155,6 +157,8 @@ public final class LogArchiver {
         }
         let records = try follower.poll()
         self.follower = follower
+        // A slow read returns entries that were written after the round began.
+        let readAt = max(now, self.clock?.now() ?? now)
         let commit = self.isLog(of: commit?.member) ? commit : nil
         let committed: [RaftEntry]
         do throws(CommittedEntries.Break) {
@@ -167,9 +171,9 @@ public final class LogArchiver {
             throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
         do {
-            try archive.append(committed, now)
-            if let commit, commit.index <= archive.position.index { try archive.complete(until: commit.time) }
-            try archive.closeIfDue(now)
+            try archive.append(committed, readAt)
+            if let commit, commit.index <= archive.position.index { try archive.complete(commit) }
+            try archive.closeIfDue(readAt)
         } catch {
             // What was read may not be in the archive: the next round opens it again, and reads on from where it really ends.
             self.close()

@@ -121,9 +121,11 @@ final class OpenArchive {
 
     /// Notes that nothing was committed until then but what is here. A quiet log is marked now and then, which proves that
     /// it was.
-    func complete(until time: Timestamp) throws {
+    func complete(_ commit: LogArchiver.Commit) throws {
+        let time = commit.time
         self.completeUntil = max(time, self.completeUntil ?? time)
-        guard self.position.index > 0 else { return }
+        // A report that is older than the last entry must not become that entry's first mark.
+        guard self.position.index > 0, self.markedAt != nil || commit.index == self.position.index else { return }
         // After days without an entry, marks every few seconds would fill a file and say no more.
         self.quietSince = self.quietSince ?? time
         let pause = max(self.settings.heartbeat, (time - (self.quietSince ?? time)) / 1_000)

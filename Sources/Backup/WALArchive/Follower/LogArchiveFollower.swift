@@ -38,13 +38,14 @@ actor LogArchiveFollower {
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
-    init(_ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread) {
+    init(_ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil) {
         self.thread = thread
         self.source = source
         self.disk = disk
         var settings = LogArchiver.Settings()
         settings.uploadDelay = source.route.timeout
         self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk, settings: settings)
+        self.archiver.clock = clock
         self.awaitsBucket = source.bucket != nil
         self.remote = source.bucket.map { SentArchiveState(bucket: $0.path, spool: source.root) }
     }

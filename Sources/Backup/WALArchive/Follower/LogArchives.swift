@@ -192,7 +192,8 @@ public final class LogArchives: Sendable {
         let following = self.state.withLock { state -> Following? in
             guard state.leads else { return nil }
             if let following = state.followed[key] { return following }
-            let follower = LogArchiveFollower(source, disk: self.disk, on: self.thread(named: "archives", for: source.root))
+            let follower = LogArchiveFollower(
+                source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock)
             let sender = self.sender(for: source.route)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender?.settle() }

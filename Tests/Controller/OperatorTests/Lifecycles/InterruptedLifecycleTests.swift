@@ -45,6 +45,16 @@ struct InterruptedLifecycleTests {
         #expect(lines.count == 1 && lines.first?.contains("/orders-2/member/wal may not be archived") == true, "\(lines)")
     }
 
+    @Test("Entries are dated after they were read, not when their round began")
+    func slowRound() throws {
+        let controller = try RestartedController(isInBucket: false)
+        try controller.writeLog(of: "orders-2", id: 2, through: 3)
+        let archiver = LogArchiver(root: "/archive", cluster: "orders", disk: controller.disk)
+        archiver.clock = controller.clock
+        let progress = try archiver.round(following: "/orders-2/member/wal", now: controller.clock.now() - .seconds(2))
+        #expect(try ArchiveDirectory(progress.directory, disk: controller.disk).proof(of: 3)?.time == controller.clock.now())
+    }
+
     /// A running cluster with one snapshot in a bucket.
     private static func runningCluster() async throws -> (world: LifecycleWorld, spec: EtcdClusterSpec) {
         var world = LifecycleWorld(try await LifecycleFixtures.make(maxWrites: 0))
