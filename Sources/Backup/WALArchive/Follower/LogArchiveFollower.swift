@@ -121,6 +121,9 @@ actor LogArchiveFollower {
             + (self.local?.failure ?? "the WAL or the backup store could not be read to the end")
     }
 
+    /// Whether the bucket lacks entries of the spool, or has not said what it has.
+    var awaitsUpload: Bool { self.awaitsBucket || self.unsent != nil }
+
     /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.
     private func requireOwnership() throws(ArchiveError) {
         do throws(BackupError) {

@@ -136,10 +136,16 @@ public final class LogArchives: Sendable {
 
     /// Stops archiving one cluster.
     /// - Parameter limit: For how long the entries that its backup store lacks may be archived first.
-    package func end(_ key: String, sendingFor limit: Duration = .zero) async {
-        guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return }
+    package func end(_ key: String, sendingFor limit: Duration = .zero) async { _ = await self.flush(key, within: limit) }
+
+    /// The same, for a caller that is about to delete the spool.
+    /// - Returns: False if the time did not suffice to upload it.
+    package func flush(_ key: String, within limit: Duration) async -> Bool {
+        guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return true }
         if limit > .zero { await self.sendRest(of: [following], within: limit) }
+        let awaitsUpload = limit > .zero && following.sending != nil ? await following.follower.awaitsUpload : false
         await self.stop(following)
+        return !awaitsUpload
     }
 
     private func sendRest(of all: [Following], within limit: Duration) async {

@@ -20,10 +20,7 @@ extension LiveExecutor {
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
         do {
-            if action == .deleteData || action == .forget {
-                // The last writes are only in the members' WAL or in the spool.
-                await self.archives.end(cluster.storeKey, sendingFor: .seconds(10))
-            }
+            if action == .deleteData || action == .forget { try await self.flushArchive(of: cluster, before: action) }
             if try await self.changeCertificates(action, of: cluster) { return .done }
             if try await self.changeUsers(action, of: cluster) { return .done }
             var places = ClusterPaths(cluster)
@@ -221,8 +218,26 @@ extension LiveExecutor {
 
     // MARK: Snapshots
 
-    /// How long a deletion retries a backup store that it cannot release. It must end: it may hold up a whole namespace.
+    /// How long a deletion retries each step that needs the backup store. It must end: it may hold up a whole namespace.
     private static let releaseTimeout: Duration = .seconds(120)
+
+    /// Whether a step of a deletion that the backup store has failed is tried again. A cluster that never had a snapshot has
+    /// nothing to restore, and is in no successor's way.
+    private func retries(_ action: Action, of cluster: EtcdCluster) -> Bool {
+        let firstFailure = cluster.status.blocked.first { $0.action == action.retryKey }?.since ?? self.clock.now()
+        return cluster.status.backup.lastSnapshot != nil && self.clock.now() - firstFailure < Self.releaseTimeout
+    }
+
+    /// Archives the last writes, which are only in the members' WAL or in the spool.
+    private func flushArchive(of cluster: EtcdCluster, before action: Action) async throws(BackupError) {
+        let isUploaded = await self.archives.flush(cluster.storeKey, within: .seconds(10))
+        guard !isUploaded, action == .deleteData, self.retries(action, of: cluster) else { return }
+        throw BackupError(
+            .unavailable,
+            "the last writes could not be uploaded to the backup store. This is retried for "
+                + "\(Self.releaseTimeout.components.seconds) s, and then they are deleted; to keep them, set "
+                + "spec.deletionPolicy to Retain")
+    }
 
     /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
@@ -239,10 +254,7 @@ extension LiveExecutor {
                 failure.withLock { $0 = error }
             }
         }
-        // A cluster that never had a snapshot is in no successor's way.
-        guard var error = failure.withLock({ $0 }), cluster.status.backup.lastSnapshot != nil else { return }
-        let firstFailure = cluster.status.blocked.first { $0.action == Action.forget.retryKey }?.since
-        if let firstFailure, self.clock.now() - firstFailure >= Self.releaseTimeout { return }
+        guard var error = failure.withLock({ $0 }), self.retries(.forget, of: cluster) else { return }
         error.message +=
             ". The release of the backup store is retried for \(Self.releaseTimeout.components.seconds) s. If it does not "
             + "succeed, the next cluster of this name needs spec.backup.supersedes: \(cluster.metadata.uid)"
