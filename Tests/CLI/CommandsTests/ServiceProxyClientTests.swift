@@ -126,6 +126,8 @@ struct ServiceProxyClientTests {
                 """)
         #expect(try ServerOptions.parse([]).caller(isPlugin: true).adapt("quorate get ec") == "kubectl quorate get ec")
         #expect(try ServerOptions.parse([]).caller(isPlugin: false).adapt(text) == text)
+        let inNamespace = try ServerOptions.parse(["-n", "shop"]).caller(isPlugin: false)
+        #expect(inNamespace.adapt("quorate restore orders") == "quorate -n shop restore orders")
         #expect(try ServerOptions.parse([]).address(isPlugin: true).place?.namespace == "quorate-system")
         #expect(try ServerOptions.parse(["--server", "127.0.0.1:7300"]).address(isPlugin: true).place == nil)
     }

@@ -54,7 +54,7 @@ extension ServerOptions {
     var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
 
     func caller(isPlugin: Bool = Caller.isPlugin) -> Caller {
-        guard self.kubernetes || isPlugin else { return .plain }
+        guard self.kubernetes || isPlugin else { return self.namespace.map { Caller(words: ["quorate", "-n", $0]) } ?? .plain }
         var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
         words += self.kubeconfig.words
         if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }

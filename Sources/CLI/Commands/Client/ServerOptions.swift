@@ -83,11 +83,11 @@ struct ServerOptions: ParsableArguments {
         return address
     }
 
-    /// What leads to the same controller from another command line. The way to an operator is ``Caller``'s.
+    /// What leads to the same controller from another command line. ``Caller`` adds the namespace and the operator.
     var words: [String] {
-        guard self.caller() == .plain else { return [] }
+        guard !self.kubernetes, !Caller.isPlugin else { return [] }
         let options = [
-            ("--namespace", self.namespace), ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
+            ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
             ("--key", self.key),
         ]
         return options.flatMap { name, value in value.map { [name, $0] } ?? [] }

@@ -25,13 +25,6 @@ package enum BackupAccount {
         self.addTimes(catalog, builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder.name) }
         self.addNotes(builder, to: &report)
-        guard builder.cluster.metadata.namespace == ObjectMeta(name: "").namespace else {
-            // The command knows the default namespace alone.
-            report.newestCommand = nil
-            for place in report.stretches.indices { report.stretches[place].command = "" }
-            report.notes.append("in this namespace, create an EtcdRestore from it to restore the cluster")
-            return report
-        }
         return report
     }
 
