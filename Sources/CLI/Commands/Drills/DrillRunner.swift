@@ -148,6 +148,8 @@ struct DrillRunner: Sendable {
             }
         }
         let disk = RealDisk()
+        // Their restores were built there. It is removed only if it is empty.
+        for copy in copies { try? disk.remove(ClusterPaths(copy, base: self.directory).cluster.dataDirectory) }
         for namespace in (try? disk.list(self.stores)) ?? [] {
             let store = "\(self.stores)/\(namespace)"
             let isInUse = clusters.contains {

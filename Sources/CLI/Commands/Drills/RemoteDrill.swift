@@ -37,7 +37,9 @@ extension DrillCommand {
         let (address, clock) = (try self.server.address(), SystemClock())
         let record = try await DrillRecord.create(
             spec, template: nil, target: self.live ? .live : .copy, server: address, at: clock.now())
-        Terminal.write("Requested the drill \(record.name). The controller runs one drill at a time.\n", to: STDERR_FILENO)
+        Terminal.write(
+            "Requested the drill \(record.name). The controller runs one drill at a time, even if this command loses "
+                + "its connection. To cancel it, press Ctrl-C, or delete that EtcdDrill.\n", to: STDERR_FILENO)
         let outcome = try await Self.untilSignal(or: "the drill was interrupted; the controller undoes what it has done") {
             do {
                 return try await ControllerClient.with(address) { try await Self.follow(record.name, $0, clock) }
