@@ -154,7 +154,9 @@ struct StreamingReplayTests {
         let extent = Atomic<Int64>(0)
         let lookups = Atomic(0)
         bucket.fail { operation, name in
+            // This store has no conditional read, so each read comes with a lookup of its own.
             if operation == .stat { lookups.add(1, ordering: .relaxed) }
+            if operation == .read { lookups.subtract(1, ordering: .relaxed) }
             if operation == .read, name.hasSuffix(".wal") { downloads.withLock { $0[name, default: 0] += 1 } }
             return nil
         }
