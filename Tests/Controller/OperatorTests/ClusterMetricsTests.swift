@@ -78,12 +78,24 @@ struct ClusterMetricsTests {
         return ["orders-1": MetricsHistory([metrics])]
     }
 
+    @Test("A failed drill has a series only while it is scheduled")
+    func failedDrill() {
+        let drills = DrillMetrics()
+        var drill = EtcdDrill(metadata: ObjectMeta(name: "weekly"), spec: EtcdDrillSpec(clusterRef: "orders", steps: []))
+        drill.status.phase = .failed
+        drills.update([drill])
+        #expect(drills.read().samples.isEmpty)
+        drill.spec.schedule = "0 5 * * 1"
+        drills.update([drill])
+        #expect(drills.read().samples == [Metric.Sample(["orders", "default", "weekly"], .number(1))])
+    }
+
     @Test("Every metric that is declared has a value, once a cluster with all of it was looked at")
     func all() {
         self.metrics.show(self.cluster(), self.measured())
         #expect(self.declared == Set(Metric.all.map(\.name)))
-        // The controller's own turns fill these.
-        let own: Set = ["quorate_reconcile_duration_seconds", "quorate_reconcile_errors_total"]
+        // The controller's own turns and its drills fill these.
+        let own: Set = ["quorate_reconcile_duration_seconds", "quorate_reconcile_errors_total", "quorate_drill_failed"]
         let silent = self.declared.filter { name in !self.valued.contains(name) && !self.valued.contains("\(name)_count") }
         #expect(silent == own)
         let labels = #"{cluster="orders",namespace="default"}"#
