@@ -57,6 +57,8 @@ spec:
     peer: {certFile: ./certs/peer.crt, keyFile: ./certs/peer.key, caFile: ./certs/peer-ca.crt}
     # clientSecret: {name: fullest-server}       # on Kubernetes, instead of client and peer
     # peerSecret: {name: fullest-peer}
+    # dnsNames: [etcd.example.com]               # without client: more names for the issued server certificates
+    # ipAddresses: [10.0.0.100]
 
   # Enables etcd's authentication. The controller authenticates as root; you manage the other users.
   auth:

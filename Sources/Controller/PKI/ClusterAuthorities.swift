@@ -201,15 +201,19 @@ package final class ClusterAuthorities: CertificateAuthorities {
                 if older.facts.id == signer.facts.id { break }
                 links += try signer.signed(by: older)
             }
-            func certificate(_ name: String) throws(CertificateError) -> String {
+            func certificate(_ name: String, _ hosts: [String]) throws(CertificateError) -> String {
                 try signer.issue(.init(name: name, hosts: hosts, isServer: true, ends: ends), now: now) + links
             }
             let ids = try record.authorities.map { entry throws(CertificateError) in try Self.facts(entry).id.prefix(8) }
-            return MemberCertificates(
-                server: try certificate(member), peer: try certificate(MemberSecurity.peerName),
+            let extraNames = cluster.spec.tls?.extraNames ?? []
+            var issued = MemberCertificates(
+                server: try certificate(member, hosts + extraNames.filter { !hosts.contains($0) }),
+                peer: try certificate(MemberSecurity.peerName, hosts),
                 authorities: record.authorities.map(\.certificate).joined(),
                 mark: .init(
                     authority: signer.facts.id, trust: ids.joined(separator: "-"), ends: min(ends, signer.facts.ends)))
+            issued.mark.extraNames = extraNames
+            return issued
         }
     }
 

@@ -15,6 +15,7 @@ public enum Planner {
         var steps: [PlanStep] = []
         var blocked: [BlockedAction] = []
         var idle = 0
+        model.extraNames = start.cluster.spec.tls?.extraNames ?? []
         var synced: Condition?
         var warning: String?
         var incomplete: String? = "it has more than \(self.limit) steps"

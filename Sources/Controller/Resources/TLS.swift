@@ -12,6 +12,12 @@ public struct TLSSpec: Sendable, Hashable {
     public var client: CertificateFiles?
     /// What members show each other.
     public var peer: CertificateFiles?
+    /// Additional subject alternative names of issued server certificates, such as those of a load balancer.
+    package var dnsNames: [String] = []
+    package var ipAddresses: [String] = []
+
+    /// Both lists, sorted and without duplicates.
+    package var extraNames: [String] { Set(self.dnsNames + self.ipAddresses).sorted() }
 
     public init() {}
 }

@@ -122,6 +122,7 @@ struct Play {
 
     private mutating func perform(_ action: Action) {
         do {
+            self.model.extraNames = self.cluster.spec.tls?.extraNames ?? []
             let outcome = try self.model.perform(action, now: self.now)
             self.memory.record(outcome, of: action, at: self.now)
         } catch {

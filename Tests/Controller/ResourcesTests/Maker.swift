@@ -167,6 +167,10 @@ struct Maker {
             let secret = CertificateFiles(secret: SecretNameSpec(name: make.label()))
             tls.client = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
             tls.peer = make.maybe { $0.random.chance(0.3) ? secret : $0.certificateFiles() }
+            if tls.client == nil {
+                tls.dnsNames = make.pick([[], ["etcd.example.com", "*.example.org"]])
+                tls.ipAddresses = make.pick([[], ["10.0.0.100", "fd00::1"]])
+            }
             return tls
         }
         spec.auth = self.maybe { AuthSpec(rootPasswordFile: $0.path()) }

@@ -398,9 +398,11 @@ extension ModelCluster {
         case .issueCertificates(let members, let ends):
             guard let signer = self.authorities.last(where: { $0.signsSince != nil }) else { return }
             let trust = self.authorities.map { String($0.id.prefix(8)) }.joined(separator: "-")
+            let extraNames = self.extraNames
             for member in members {
                 self.change(member) {
                     $0.certificates = .init(authority: signer.id, trust: trust, ends: min(ends, signer.ends))
+                    $0.certificates?.extraNames = extraNames
                 }
             }
         default: preconditionFailure("\(action.name) does not concern certificates")

@@ -99,6 +99,8 @@ public struct ModelCluster: Sendable, Hashable {
     /// Whether a restore source outside the model is assumed to be readable, as a plan does.
     var trustsSources = false
     public var authorities: [AuthorityStatus] = []
+    /// The names from `spec.tls` that newly issued certificates get.
+    package var extraNames: [String] = []
     /// Why the password of root that the spec names cannot be used.
     public var passwordFailure: String?
     /// The machines that joined; empty where all members are on the controller's.

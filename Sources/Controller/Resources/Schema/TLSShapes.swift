@@ -20,6 +20,18 @@ extension TLSSpec: Fielded {
         )
         Self.certificate("client", &self.client, "The members' server certificate, and the CAs of their clients", &list)
         Self.certificate("peer", &self.peer, "The members' peer certificate", &list)
+        list.field(
+            "dnsNames", &self.dnsNames, .list(of: .dnsName),
+            "Additional DNS names for issued server certificates, such as a load balancer's.", isOmitted: self.dnsNames.isEmpty)
+        list.field(
+            "ipAddresses", &self.ipAddresses, .list(of: .ipAddress), "Additional IP addresses for issued server certificates.",
+            isOmitted: self.ipAddresses.isEmpty)
+        for (field, names) in [("dnsNames", self.dnsNames), ("ipAddresses", self.ipAddresses)] {
+            list.rule(
+                field,
+                message: self.client != nil && !names.isEmpty
+                    ? "applies only to issued certificates: remove it, and add the names to your own certificate" : nil)
+        }
         list.warning(
             "client", message: self.client.map { $0.caFile == nil } ?? false ? "without caFile, any client is accepted" : nil)
         list.warning(

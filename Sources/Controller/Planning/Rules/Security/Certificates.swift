@@ -118,12 +118,13 @@ extension DecisionBuilder {
                 ? "The cluster needs a CA." : "The cluster's CA has expired."
             return self.act(.makeAuthority(ends: self.now + tls.authorityLifetime, signs: true), why: why)
         }
+        let misnamed = self.membersNeedingOtherNames(signer: signer)
         let outdated = self.places.filter { member in
             guard member.process?.data != .lost, !member.isUnreachable else { return false }
             guard self.mayIssue || member.process?.security?.usesIssuedFiles == true else { return false }
             guard let mark = member.process?.certificates else { return true }
             let isOld = mark.ends - self.now < tls.certificateLifetime / 3 && mark.ends < signer.ends
-            return mark.authority != signer.id || mark.trust != self.trust || isOld
+            return mark.authority != signer.id || mark.trust != self.trust || isOld || misnamed.contains(member.name)
         }
         guard !outdated.isEmpty else { return nil }
         let names = outdated.map(\.name)
@@ -132,8 +133,32 @@ extension DecisionBuilder {
             .issueCertificates(members: names, ends: self.now + tls.certificateLifetime),
             why: areNew
                 ? "\(names.joined(separator: ", ")) \(names.count == 1 ? "needs" : "need") certificates."
-                : "Certificates are renewed before they expire.",
+                : misnamed.isEmpty
+                    ? "Certificates are renewed before they expire." : "spec.tls.dnsNames or ipAddresses has changed.",
             yielding: !areNew)
+    }
+
+    /// Members whose server certificates must be reissued to match `dnsNames` and `ipAddresses`.
+    ///
+    /// An older agent does not store the names, and a CA without its key issues nothing. So that neither causes a reissue in
+    /// every reconciliation, a certificate with unknown names is only reported while a new one would hardly last longer.
+    private mutating func membersNeedingOtherNames(signer: AuthorityStatus) -> [String] {
+        guard let tls = self.spec.tls, tls.client == nil else { return [] }
+        let freshExpiry = min(self.now + tls.certificateLifetime - .seconds(600), signer.ends)
+        var names: [String] = []
+        for member in self.places where !member.isUnreachable {
+            guard let mark = member.process?.certificates, mark.extraNames ?? [] != tls.extraNames else { continue }
+            guard mark.extraNames == nil, mark.ends >= freshExpiry else {
+                names.append(member.name)
+                continue
+            }
+            self.block(
+                "IssueCertificates for \(member.name)", "its certificate is not known to have the names in spec.tls",
+                until: mark.ends >= signer.ends
+                    ? "the CA is rotated: quorate certificates rotate \(self.name)"
+                    : "it is reissued within ten minutes, and any agent that runs it has the controller's version")
+        }
+        return names
     }
 
     /// The CA that the status knows and the operator does not, unless a person has approved a new one. An operator's state
