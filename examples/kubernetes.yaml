@@ -59,3 +59,5 @@ spec:
       clientService:
         type: LoadBalancer           # for clients outside Kubernetes; default: ClusterIP
         annotations: {example.com/internal: "true"}
+        nodePort: 32379              # default: allocated by Kubernetes
+        loadBalancerSourceRanges: [10.0.0.0/8]

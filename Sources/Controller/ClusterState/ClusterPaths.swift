@@ -176,6 +176,9 @@ extension PodConfiguration {
         self.annotations = spec.annotations
         self.clientServiceType = spec.clientService.type.rawValue
         self.clientServiceAnnotations = spec.clientService.annotations
+        self.clientServiceNodePort = spec.clientService.nodePort
+        let ranges = spec.clientService.loadBalancerSourceRanges
+        self.clientServiceSourceRanges = ranges.isEmpty ? nil : ranges
     }
 
     private static func json(_ labels: [String: String]) -> String {

@@ -53,6 +53,10 @@ public struct ClientServiceSpec: Sendable, Hashable {
     }
 
     public var type: Kind = .clusterIP
+    /// Nil lets Kubernetes allocate one.
+    package var nodePort: Int?
+    /// CIDR ranges of the clients that a load balancer admits; empty for all.
+    package var loadBalancerSourceRanges: [String] = []
     public var annotations: [String: String] = [:]
 
     public init() {}

@@ -31,6 +31,10 @@ public struct PodConfiguration: Sendable, Hashable, Codable {
     /// Of the service that clients use: `ClusterIP`, `NodePort` or `LoadBalancer`; nil for the first.
     public var clientServiceType: String?
     public var clientServiceAnnotations: [String: String] = [:]
+    /// Nil lets Kubernetes allocate one.
+    package var clientServiceNodePort: Int?
+    /// The client Service's `loadBalancerSourceRanges`; nil for all sources.
+    package var clientServiceSourceRanges: [String]?
 
     public init(image: String, storageSize: Int64) {
         self.image = image

@@ -50,6 +50,9 @@ import YAML
         ("storage: {size: 10}", "must be 64Mi or more"),
         ("imagePullSecrets: [registry]", "must be a mapping"),
         ("clientService: {type: loadbalancer}", "did you mean LoadBalancer?"),
+        ("clientService: {nodePort: 32379}", "requires type: NodePort or LoadBalancer"),
+        ("clientService: {type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8]}", "requires type: LoadBalancer"),
+        ("clientService: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/33]}", "must be a CIDR range"),
     ])
     func errorsHelp(lines: String, message: String) {
         let errors = Self.read(lines).errors

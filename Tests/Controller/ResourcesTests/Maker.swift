@@ -136,6 +136,10 @@ struct Maker {
         for _ in 0..<2 { pods.labels[self.pick(["a", "b.c"])] = self.pick(["", "v"]) }
         for _ in 0..<2 { pods.annotations[self.pick(["a", "b.c"])] = self.text() }
         pods.clientService.type = self.pick(ClientServiceSpec.Kind.allCases)
+        if pods.clientService.type != .clusterIP { pods.clientService.nodePort = self.maybe { _ in 32_379 } }
+        if pods.clientService.type == .loadBalancer {
+            pods.clientService.loadBalancerSourceRanges = ["10.0.0.0/8", "fd00::/8"]
+        }
         for _ in 0..<2 { pods.clientService.annotations[self.pick(["a", "b.c"])] = self.text() }
         return pods
     }

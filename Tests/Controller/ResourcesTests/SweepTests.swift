@@ -61,6 +61,7 @@ import YAML
         }
         if field.hasSuffix("options.heartbeatInterval") { text += margin + "electionTimeout: 50s\n" }
         if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
+        if field.hasSuffix("clientService.nodePort") { text += margin + "type: NodePort\n" }
         if field.hasSuffix("s3.kmsKeyId") { text += margin + "serverSideEncryption: aws:kms\n" }
         if field.hasSuffix("verification.level") { text += margin + "schedule: 0 5 * * *\n" }
         if field.hasSuffix("asswordSecret.key") || field.hasSuffix("identitySecret.key") {

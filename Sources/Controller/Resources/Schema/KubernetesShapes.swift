@@ -92,6 +92,18 @@ extension ClientServiceSpec: Fielded {
         list.field(
             "annotations", &self.annotations, .map(of: .text, key: labelKeyComplaint),
             "Annotations for the Service, such as those for load balancers.", isOmitted: self.annotations.isEmpty)
+        list.field(
+            "nodePort", &self.nodePort, .integer(1...65_535), "The port on each node. If omitted, Kubernetes allocates one.")
+        list.rule(
+            "nodePort", "type",
+            message: self.nodePort != nil && self.type == .clusterIP ? "requires type: NodePort or LoadBalancer" : nil)
+        list.field(
+            "loadBalancerSourceRanges", &self.loadBalancerSourceRanges, .list(of: .cidr),
+            "The CIDR ranges of the clients that the load balancer admits. The default is all.",
+            isOmitted: self.loadBalancerSourceRanges.isEmpty)
+        list.rule(
+            "loadBalancerSourceRanges", "type",
+            message: !self.loadBalancerSourceRanges.isEmpty && self.type != .loadBalancer ? "requires type: LoadBalancer" : nil)
     }
 }
 
