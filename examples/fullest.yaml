@@ -76,7 +76,7 @@ spec:
       #   prefix: default/fullest
       #   region: eu-central-1
       #   addressing: Path
-      #   caFile: ./certs/s3-ca.crt
+      #   caFile: ./certs/s3-ca.crt              # on Kubernetes: caSecret: {name: fullest-s3-ca}
       #   credentialsFile: ./s3-credentials      # on Kubernetes: credentialsSecret: {name: fullest-s3}
     compression: zstd
     encryption:

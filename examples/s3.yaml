@@ -17,6 +17,7 @@ spec:
         credentialsFile: ./s3-credentials        # in the format of ~/.aws/credentials; default: the AWS_ variables
         addressing: Path                         # https://host/bucket; Host is https://bucket.host
         caFile: ./certs/s3-ca.crt                # default: the system's CAs
+        # caSecret: {name: s3-ca}                # on Kubernetes, instead of caFile: a Secret with ca.crt
         serverSideEncryption: aws:kms            # or AES256; default: the bucket's setting
         kmsKeyId: alias/etcd-backups             # default: the account's key for S3
     compression: zstd

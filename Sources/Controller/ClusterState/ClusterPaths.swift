@@ -198,6 +198,7 @@ extension S3Location {
             caFile: spec.caFile.map { Self.file($0, base) })
         self.serverSideEncryption = spec.serverSideEncryption?.rawValue
         self.kmsKeyID = spec.kmsKeyID
+        self.caSecret = spec.caSecret.map { SecretName(namespace: cluster.namespace, name: $0.name) }
         self.credentialsSecret = spec.credentialsSecret.map { SecretName(namespace: cluster.namespace, name: $0.name) }
     }
 

@@ -15,6 +15,8 @@ public struct S3StoreSpec: Sendable, Hashable {
     public var addressing: S3Addressing?
     /// PEM; the authorities that the system trusts when nil.
     public var caFile: String?
+    /// On Kubernetes, instead of `caFile`: a Secret with the key `ca.crt`.
+    package var caSecret: SecretNameSpec?
     /// Nil leaves encryption at rest to the bucket's default.
     public var serverSideEncryption: S3ServerSideEncryption?
     public var kmsKeyID: String?

@@ -41,6 +41,7 @@ struct Maker {
         if store.credentialsFile == nil { store.credentialsSecret = self.maybe { SecretNameSpec(name: $0.label()) } }
         store.addressing = self.maybe { $0.pick(S3Addressing.allCases) }
         store.caFile = self.maybe { $0.path() }
+        if store.caFile == nil { store.caSecret = self.maybe { SecretNameSpec(name: $0.label()) } }
         store.serverSideEncryption = self.maybe { $0.pick(S3ServerSideEncryption.allCases) }
         if store.serverSideEncryption == .kms { store.kmsKeyID = self.maybe { $0.label() } }
         return store

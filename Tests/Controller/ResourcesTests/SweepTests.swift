@@ -110,6 +110,7 @@ import YAML
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints", "spec.bootstrap.mode",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
+                "spec.backup.store.s3.caSecret",
                 "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",

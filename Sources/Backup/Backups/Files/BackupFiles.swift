@@ -195,6 +195,8 @@ public struct S3Location: Sendable, Hashable {
     public var addressing: Addressing?
     /// PEM. Nil for the authorities that the system trusts.
     public var caFile: String?
+    /// Instead of `caFile`: a Secret with the key `ca.crt`.
+    package var caSecret: SecretName?
     /// The value of `x-amz-server-side-encryption`; nil leaves it to the bucket.
     public var serverSideEncryption: String?
     /// The KMS key for `aws:kms`; nil for the account's default key.

@@ -134,7 +134,7 @@ final class S3Client: Sendable {
     private func send(
         _ request: S3Request, _ hashes: BodyHashes, _ credentials: Credentials
     ) throws(BackupError) -> Result<S3Response, S3TransportError> {
-        let authorities = try self.identity.authorities()
+        let authorities = try self.identity.bucketAuthorities(uptime: self.clock.uptime())
         let (address, region, offset, pace) = self.state.withLock { ($0.address, $0.region, $0.offset, $0.pace) }
         let (path, query) = (address.path(request.key), PercentEncoding.query(request.query))
         let time = Signer.stamp(self.clock.now() + offset)

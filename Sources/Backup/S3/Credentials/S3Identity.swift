@@ -30,6 +30,8 @@ final class S3Identity: Sendable {
         var authorities: [UInt8]?
         /// The CA file as it was when it was read.
         var file: FileInfo?
+        /// The certificates of `caSecret`, and the uptime at which they are read again.
+        var secret: (authorities: [UInt8], refreshAt: Duration)?
     }
 
     init(_ place: S3Location, files: LocalFiles, transport: any S3Transport, readSecret: S3Files.ReadSecret?) {
@@ -95,9 +97,30 @@ final class S3Identity: Sendable {
         }
     }
 
+    /// The CAs that the bucket's endpoint is verified with; nil for the system's. A Secret is read again periodically, and its
+    /// last contents stay in use while it is unreadable, so that backups continue through an outage of the API server.
+    func bucketAuthorities(uptime: Duration) throws(BackupError) -> [UInt8]? {
+        guard let name = self.place.caSecret else { return try self.authorities() }
+        guard let readSecret else { throw .noKubernetes(name) }
+        let known = self.state.withLock { $0.secret }
+        if let known, uptime < known.refreshAt { return known.authorities }
+        var authorities: [UInt8]
+        do throws(BackupError) {
+            guard let text = try readSecret(name)["ca.crt"], text.contains("-----BEGIN CERTIFICATE-----") else {
+                throw BackupError(.denied, "\(self.place.uri): \(name) needs the key ca.crt, with certificates in PEM")
+            }
+            authorities = Array(text.utf8)
+        } catch {
+            guard let known, error.code == .unavailable else { throw error }
+            authorities = known.authorities
+        }
+        self.state.withLock { $0.secret = (authorities, uptime + Self.pause) }
+        return authorities
+    }
+
     /// The contents of `caFile`, `AWS_CA_BUNDLE` or the profile's `ca_bundle`. The file is read again when it has changed.
     /// - Parameter forSTS: Ignores `caFile`, since a spec must not decide who receives the controller's identity token.
-    func authorities(forSTS: Bool = false) throws(BackupError) -> [UInt8]? {
+    private func authorities(forSTS: Bool = false) throws(BackupError) -> [UInt8]? {
         let bundle = self.files.variable("AWS_CA_BUNDLE") ?? self.files.profile.caBundle
         guard let file = (forSTS ? nil : self.place.caFile) ?? bundle else { return nil }
         do throws(CredentialsError) {

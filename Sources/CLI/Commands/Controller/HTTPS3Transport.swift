@@ -89,7 +89,7 @@ struct HTTPS3Transport: S3Transport {
         default:
             let text = "\(error)"
             guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
-            return "its certificate is not signed by a trusted CA; set caFile or AWS_CA_BUNDLE"
+            return "its certificate is not signed by a trusted CA; set caSecret, caFile or AWS_CA_BUNDLE"
         }
     }
 }

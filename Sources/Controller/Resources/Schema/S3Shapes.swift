@@ -27,6 +27,9 @@ extension S3StoreSpec: Fielded {
         list.field(
             "caFile", &self.caFile, .path(expandsHome: true),
             "The CA certificates to trust, in PEM. The default is the system's CAs.")
+        list.field("caSecret", &self.caSecret, .object, "On Kubernetes, instead of caFile: a Secret with ca.crt.")
+        list.rule(
+            "caSecret", "caFile", message: self.caSecret != nil && self.caFile != nil ? "give either caSecret or caFile" : nil)
         list.field(
             "serverSideEncryption", &self.serverSideEncryption, .choice,
             "Has the store encrypt objects at rest, with AES256 or aws:kms.")
@@ -39,8 +42,8 @@ extension S3StoreSpec: Fielded {
             message: self.kmsKeyID != nil && self.serverSideEncryption != .kms ? "requires serverSideEncryption: aws:kms" : nil)
         list.rule("endpoint", "bucket", message: self.bucketInEndpoint)
         list.warning(
-            "caFile",
-            message: self.caFile != nil && self.endpoint?.hasPrefix("http://") == true
+            self.caSecret == nil ? "caFile" : "caSecret",
+            message: (self.caFile != nil || self.caSecret != nil) && self.endpoint?.hasPrefix("http://") == true
                 ? "has no effect if endpoint starts with http://" : nil)
     }
 
