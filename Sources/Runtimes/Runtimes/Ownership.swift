@@ -152,6 +152,7 @@ extension ProcessRuntime {
             let lock = try await self.lock(directory)
             guard var record = try directory.record(on: self.disk) else { continue }
             record.owner?.uid = nil
+            self.registered.remove(directory)
             try directory.write(record, on: self.disk)
             try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
         }

@@ -30,10 +30,16 @@ struct PortRegistry: Sendable {
     }
 
     /// Two ports that no other place has and nobody listens on. Only under the lock.
+    /// - Parameter preferred: Client ports to try first.
     func reserve(
-        for member: MemberDirectory, of uid: String, host: String
+        for member: MemberDirectory, of uid: String, host: String, preferring preferred: [Int]
     ) throws(RuntimeError) -> (client: Int, peer: Int) {
         let owner = Owner(member: member, uid: uid)
+        for port in preferred where (1...65_535).contains(port) {
+            guard try self.isFree(port), nobodyListens(on: port, host: host) else { continue }
+            try self.write(port, owner)
+            return (port, try self.reserveOne(for: owner, host: host, otherThan: port))
+        }
         let client = try self.reserveOne(for: owner, host: host, otherThan: nil)
         return (client, try self.reserveOne(for: owner, host: host, otherThan: client))
     }
@@ -43,7 +49,11 @@ struct PortRegistry: Sendable {
         _ ports: MemberPorts, for member: MemberDirectory, of uid: String, host: String
     ) throws(RuntimeError) -> (client: Int, peer: Int) {
         for port in [ports.client, ports.peer] {
-            guard port <= 65_535, try self.isFree(port, but: member), nobodyListens(on: port, host: host) else {
+            if let holder = try self.holder(of: port, but: member) {
+                throw RuntimeError(
+                    .noPort, "port \(port) of spec.runtime.ports is in use by \(self.describe(holder)): choose other ports")
+            }
+            guard port <= 65_535, nobodyListens(on: port, host: host) else {
                 throw RuntimeError(
                     .noPort,
                     "port \(port) of spec.runtime.ports is in use or not permitted on this host: free it, or choose others")
@@ -58,8 +68,22 @@ struct PortRegistry: Sendable {
     func renew(_ record: MemberRecord, of member: MemberDirectory) throws(RuntimeError) {
         let owner = Owner(record, member)
         for port in [record.clientPort, record.peerPort] {
-            guard try self.owner(of: port) != owner, try self.isFree(port, but: member) else { continue }
+            guard try self.owner(of: port) != owner, try self.holder(of: port, but: member) == nil else { continue }
             try self.write(port, owner)
+        }
+    }
+
+    /// Refuses to start a member on ports that another cluster took while this one was deleted. Requests for the member would
+    /// reach that cluster.
+    func requireUnused(_ record: MemberRecord, of member: MemberDirectory) throws(RuntimeError) {
+        for port in [record.clientPort, record.peerPort] {
+            guard let holder = try? self.holder(of: port, but: member), let other = try? holder.record(on: self.disk),
+                other.host == record.host, other.owner != record.owner, !nobodyListens(on: port, host: record.host)
+            else { continue }
+            throw RuntimeError(
+                .noPort,
+                "port \(port) of \(record.name) is in use by \(self.describe(holder)): delete that cluster, or restore this "
+                    + "one's backup under another name")
         }
     }
 
@@ -121,6 +145,18 @@ struct PortRegistry: Sendable {
         }
         throw RuntimeError(
             .noPort, "no port from \(self.range.lowerBound) to \(self.range.upperBound) is free for \(owner.member.path)")
+    }
+
+    /// The other member that has a port. The retained data of a deleted cluster does not count: its ports are only avoided where
+    /// any port will do.
+    private func holder(of port: Int, but member: MemberDirectory) throws(RuntimeError) -> MemberDirectory? {
+        guard try !self.isFree(port, but: member), let holder = try self.place(at: port) else { return nil }
+        if let owner = try? holder.record(on: self.disk)?.owner, owner.uid == nil { return nil }
+        return holder
+    }
+
+    private func describe(_ holder: MemberDirectory) -> String {
+        (try? holder.record(on: self.disk)?.owner).map { "cluster \($0.cluster) (\(holder.path))" } ?? holder.path
     }
 
     /// - Parameter member: Whose own reservation does not count.

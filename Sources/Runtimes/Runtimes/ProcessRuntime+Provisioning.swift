@@ -54,7 +54,9 @@ extension ProcessRuntime {
             let next = wanted.next(besides: Set(try self.allPlaces(of: cluster).map(\.record.clientPort)))
             ports = try self.registry?.reserve(next, for: directory, of: cluster.uid, host: cluster.host)
         } else {
-            ports = try self.registry?.reserve(for: directory, of: cluster.uid, host: cluster.host)
+            ports = try self.registry?.reserve(
+                for: directory, of: cluster.uid, host: cluster.host,
+                preferring: self.vacatedClientPorts(for: member, in: cluster))
         }
         let listenAddresses = self.settings.listenAddresses
         var record = MemberRecord(
@@ -64,6 +66,16 @@ extension ProcessRuntime {
         record.security = security
         try directory.write(record, on: self.disk)
         return record
+    }
+
+    /// The client ports of the cluster's former members on this host, which clients may still be configured with. The most
+    /// recently removed come first; among those that one restore removed, the member of the same name does.
+    private func vacatedClientPorts(for member: String, in cluster: RuntimeConfiguration) throws(RuntimeError) -> [Int] {
+        let used = try self.allPlaces(of: cluster).flatMap { [$0.record.clientPort, $0.record.peerPort] }
+        let removed = ((try? self.listRemoved(of: cluster))?.data ?? []).sorted { $0.movedAt > $1.movedAt }
+        let namesakes = removed.filter { $0.member == member && $0.label == removed.first?.label }
+        return (namesakes + removed).compactMap { try? MemberDirectory(path: $0.path).record(on: self.disk)?.clientPort }
+            .filter { !used.contains($0) }
     }
 
     /// A member that was adopted in place and moved aside by the last restore, and whose addresses no member has now. Its

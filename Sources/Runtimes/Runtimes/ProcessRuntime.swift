@@ -285,6 +285,7 @@ public actor ProcessRuntime: Runtime {
         guard try !directory.isLocked(on: self.disk) else {
             throw RuntimeError(.refused, "\(directory.data) is in use by a process that is not visible from here")
         }
+        try self.registry?.requireUnused(record, of: directory)
         if data == .present, engine.type == .etcd, record.engineVersion != engine.version,
             let refusal = self.settings.prepareData(directory.data, engine.version)
         {
