@@ -41,16 +41,25 @@ extension DecisionBuilder {
         return free.min { left, right in
             if former.contains(left.name) != former.contains(right.name) { return former.contains(left.name) }
             let (own, other) = (zones.count { $0 == zone(left) }, zones.count { $0 == zone(right) })
+            // A restore keeps clients' addresses, but not at the cost of the spread over zones.
+            if own == other, self.ranBeforeRestore(on: left) != self.ranBeforeRestore(on: right) {
+                return self.ranBeforeRestore(on: left)
+            }
             return (own, left.others, left.name) < (other, right.others, right.name)
         }?.name
+    }
+
+    /// Whether the last restore moved a member's data aside on this host.
+    private func ranBeforeRestore(on host: Host) -> Bool {
+        guard let label = self.cluster.restoreLabel else { return false }
+        return self.input.observed.removed?.data.contains { $0.label == label && $0.path.hasPrefix("\(host.name):") } == true
     }
 
     /// The hosts where members of a cluster that was adopted in place ran before the last restore. Clients know their
     /// addresses.
     private var formerHosts: Set<String> {
-        guard self.spec.bootstrap?.adopt?.inPlace == true, let label = self.cluster.restoreLabel else { return [] }
-        let paths = (self.input.observed.removed?.data ?? []).filter { $0.label == label }.map(\.path)
-        return Set(self.input.observed.hosts.map(\.name).filter { host in paths.contains { $0.hasPrefix("\(host):") } })
+        guard self.spec.bootstrap?.adopt?.inPlace == true else { return [] }
+        return Set(self.input.observed.hosts.filter(self.ranBeforeRestore).map(\.name))
     }
 
     var hostRemedy: String {
