@@ -155,6 +155,7 @@ extension AgentIdentity {
         }
         try? await http.shutdown()
         let response = try result.get()
+        try self.store(port: port, on: disk)
         try self.store(response, key: pair, on: disk)
         return
             "this host has joined \(controller) as \(name.lowercased()), at \(HostAndPort(host: response.host, port: port))"

@@ -53,8 +53,13 @@ struct AgentCommand: AsyncParsableCommand {
                 + "address that the controller sees.", valueName: "address"))
     var host: String?
 
-    @Option(name: .long, help: ArgumentHelp("The port that the agent listens on.", valueName: "port"))
-    var port = 7302
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The port that the agent listens on. The default is the one it joined with, or 7302.", valueName: "port"))
+    var port: Int?
+
+    private static let defaultPort = 7302
 
     @Option(
         name: .long, help: ArgumentHelp("A label for spec.runtime.hosts.spreadBy, such as zone=b.", valueName: "key=value"))
@@ -95,7 +100,7 @@ struct AgentCommand: AsyncParsableCommand {
             throw ValidationError("--identity and --address must be given together, and --listen requires them")
         }
         if let address = self.address {
-            guard HostAndPort("\(HostAndPort(host: address, port: self.port))") != nil else {
+            guard HostAndPort("\(HostAndPort(host: address, port: self.port ?? Self.defaultPort))") != nil else {
                 throw ValidationError("--address takes a name, such as orders-1.orders.default.svc")
             }
             guard self.join == nil, self.host == nil, self.name == nil, self.label.isEmpty else {
@@ -117,10 +122,11 @@ struct AgentCommand: AsyncParsableCommand {
         let directory = absolutePath(self.dataDir)
         let identity = AgentIdentity(directory: directory)
         do {
+            let port = try self.port ?? identity.port(on: disk) ?? Self.defaultPort
             if let controller = self.join, let token = self.token {
                 let pairs = self.label.map { $0.split(separator: "=", omittingEmptySubsequences: false).map(String.init) }
                 let outcome = try await identity.join(
-                    controller, token: token, name: self.name ?? ProcessEnvironment.hostName, host: self.host, port: self.port,
+                    controller, token: token, name: self.name ?? ProcessEnvironment.hostName, host: self.host, port: port,
                     labels: Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }, disk: disk)
                 Terminal.write("\(outcome)\n", to: STDERR_FILENO)
             }
@@ -139,7 +145,7 @@ struct AgentCommand: AsyncParsableCommand {
                 }
             }
             var configuration = Agent.Configuration(
-                directory: directory, host: host, port: self.port, version: Version.number)
+                directory: directory, host: host, port: port, version: Version.number)
             configuration.pod = self.pod(disk)
             var members = ProcessRuntime.Settings()
             members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
@@ -153,7 +159,7 @@ struct AgentCommand: AsyncParsableCommand {
             do {
                 try await ServiceGroup(services: [agent, news], gracefulShutdownSignals: [.sigterm, .sigint], logger: log).run()
             } catch let error as IOError {
-                let address = HostAndPort(host: configuration.pod?.listenAddresses.address ?? host, port: self.port)
+                let address = HostAndPort(host: configuration.pod?.listenAddresses.address ?? host, port: port)
                 throw CommandError(.failed, Self.cannotListen(on: "\(address)", error.errnoCode))
             }
         } catch let error as RuntimeError {
@@ -166,7 +172,7 @@ struct AgentCommand: AsyncParsableCommand {
         guard let identity = self.identity else { return nil }
         let interfaces = (try? disk.contents(of: "/proc/net/if_inet6")) ?? []
         let everywhere = ListenAddresses.everyAddress(interfaces: String(decoding: interfaces, as: UTF8.self))
-        let listen = self.listen.map { HostAndPort(host: $0, port: self.port).host } ?? everywhere
+        let listen = self.listen.map { HostAndPort(host: $0, port: Self.defaultPort).host } ?? everywhere
         var pod = Agent.Pod(
             identity: AgentIdentity(directory: absolutePath(identity)), listenAddresses: ListenAddresses(address: listen))
         pod.onlyReads = self.onlyRead

@@ -18,12 +18,23 @@ public struct AgentIdentity: Sendable {
     private var authorityFile: String { "\(self.directory)/ca.crt" }
     private var hostFile: String { "\(self.directory)/host" }
     private var machineFile: String { "\(self.directory)/machine" }
+    private var portFile: String { "\(self.directory)/port" }
 
     /// Where this machine is reached, as its controller knows it; nil while it has not joined.
     public func host(on disk: any Disk) throws(RuntimeError) -> String? {
         try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.hostFile) }.map {
             String(decoding: $0, as: UTF8.self)
         }
+    }
+
+    /// The port that the host joined with, which the controller dials; nil if none is stored.
+    package func port(on disk: any Disk) throws(RuntimeError) -> Int? {
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.contents(of: self.portFile) }
+            .flatMap { UInt16(String(decoding: $0, as: UTF8.self)) }.map(Int.init)
+    }
+
+    func store(port: Int, on disk: any Disk) throws(RuntimeError) {
+        try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.portFile, with: Array("\(port)".utf8)) }
     }
 
     /// Which machine this is, whatever its name and address: an id that is made with the directory of its members.
