@@ -54,6 +54,27 @@ struct CommandTests {
         }
     }
 
+    @Test("endpoints: the client Service for pods, and the members on request", arguments: ["http", "https"])
+    func endpointsOfPods(scheme: String) async throws {
+        var cluster = Samples.cluster()
+        cluster.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        // As in an adoption, before the first pod is ready.
+        #expect(Endpoints.stableURLs(of: cluster) == Endpoints.urls(of: cluster.status))
+        for (index, member) in cluster.status.members.enumerated() {
+            cluster.status.members[index].endpoint = "\(scheme)://\(member.name).orders.default.svc:2379"
+        }
+        let body = cluster.json()
+        try await FakeController.run { _ in
+            .ok(body)
+        } _: { _, address in
+            let (service, members) = (Recorder(), Recorder())
+            #expect(await service.run(["endpoints", "orders"], at: address) == .done)
+            #expect(service.out == "\(scheme)://orders-client.default.svc:2379\n")
+            #expect(await members.run(["endpoints", "orders", "--members"], at: address) == .done)
+            #expect(members.out.contains("\(scheme)://orders-2.orders.default.svc:2379"))
+        }
+    }
+
     @Test("endpoints: one line of the members that are ready, the leader first; an error where there is none")
     func endpoints() async throws {
         var changed = Samples.cluster()

@@ -74,7 +74,7 @@ struct ClientCertificateCommand: ControllerCommand {
         }
         let subject = self.noCommonName ? "without a common name" : "for \(self.user)"
         context.note("\(directory): a certificate \(subject), which expires at \(issued.ends)\n")
-        let urls = Endpoints.urls(of: cluster.status)
+        let urls = Endpoints.stableURLs(of: cluster)
         let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
         context.print(
             "etcdctl --endpoints \(endpoints) --cacert \(directory)/ca.crt --cert \(directory)/client.crt "

@@ -7,8 +7,9 @@ struct Endpoints: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Print the URLs that a cluster's clients connect to.",
         discussion: """
-            Prints the client URLs of the ready members, comma-separated and with the leader first, as etcdctl's --endpoints \
-            and client libraries expect them. For https URLs, clients need a certificate from `quorate certificates client \
+            For a cluster in pods, prints the URL of its client Service, which survives replacements and restores. Otherwise, \
+            and with --members, prints the client URLs of the ready members, comma-separated and with the leader first, as \
+            etcdctl's --endpoints expects them. For https URLs, clients need a certificate from `quorate certificates client \
             NAME`. If no member is ready, the command prints nothing and exits with code 1.
 
             Examples:
@@ -19,11 +20,14 @@ struct Endpoints: ControllerCommand {
     @Argument(help: "The cluster's name.", completion: .names(.clusters))
     var name: String
 
+    @Flag(name: .long, help: "Print the ready members' own URLs. In pods, these change with replacements and restores.")
+    var members = false
+
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
-        let urls = Self.urls(of: cluster.status)
+        let urls = self.members ? Self.urls(of: cluster.status) : Self.stableURLs(of: cluster)
         guard !urls.isEmpty else {
             throw CommandError(
                 .failed,
@@ -42,6 +46,17 @@ struct Endpoints: ControllerCommand {
         if let auth = cluster.spec.auth, context.terminal.isTerminal {
             context.note("Clients must authenticate: etcdctl --user root prompts for the password in \(auth.place).\n")
         }
+    }
+
+    /// The client Service's URL if it selects a ready member, which early in an adoption it does not; else the members' URLs.
+    static func stableURLs(of cluster: EtcdCluster) -> [String] {
+        let members = self.urls(of: cluster.status)
+        let (name, suffix) = (cluster.metadata.name, "\(cluster.metadata.namespace).svc:\(MemberPorts().client)")
+        let pods = members.filter { $0.hasSuffix(".\(name).\(suffix)") }
+        guard !pods.isEmpty else { return members }
+        // While TLS is enabled or disabled with allowClearText, only plaintext reaches every member.
+        let scheme = pods.allSatisfy { $0.hasPrefix("https://") } ? "https" : "http"
+        return ["\(scheme)://\(name)-client.\(suffix)"]
     }
 
     /// Learners are left out: they refuse writes.
