@@ -78,7 +78,7 @@ public actor ProcessRuntime: Runtime {
     /// What was last seen of members' disks, by the uptime.
     var spaces: [MemberDirectory: (seenAt: Duration, space: MemberSpace?)] = [:]
     /// The places whose port reservations are known to stand.
-    private var registered: Set<MemberDirectory> = []
+    var registered: Set<MemberDirectory> = []
 
     public init(disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(), settings: Settings = Settings()) {
         self.init(disk: disk, clock: clock, settings: settings, thread: Self.sharedThread)
