@@ -2,6 +2,8 @@
 public struct VolumeObservation: Sendable, Hashable {
     /// Claims that do not become what the spec asks for, by name.
     public var waiting: [WaitingClaim] = []
+    /// Why Kubernetes did not accept the last change to the client Service.
+    package var clientServiceFailure: String?
     /// The storage classes of the claims, by name; nil while they are not known.
     public var classes: [VolumeClass]?
     /// The volumes of the controller's own pod; nil where it runs in none.

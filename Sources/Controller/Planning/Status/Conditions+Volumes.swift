@@ -46,6 +46,9 @@ extension DecisionBuilder {
 
     /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
     mutating func reportVolumes() {
+        if let failure = self.input.observed.volumes?.clientServiceFailure {
+            self.block("Update the client Service", failure, until: "Kubernetes accepts spec.runtime.kubernetes.clientService")
+        }
         for request in WaitingClaim.Request.allCases {
             guard let refusal = self.refusal(of: request) else { continue }
             if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue }) {
