@@ -38,10 +38,10 @@ struct PortRegistry: Sendable {
         for port in preferred where (1...65_535).contains(port) {
             guard try self.isFree(port), nobodyListens(on: port, host: host) else { continue }
             try self.write(port, owner)
-            return (port, try self.reserveOne(for: owner, host: host, otherThan: port))
+            return (port, try self.reserveOne(for: owner, host: host, otherThan: preferred))
         }
-        let client = try self.reserveOne(for: owner, host: host, otherThan: nil)
-        return (client, try self.reserveOne(for: owner, host: host, otherThan: client))
+        let client = try self.reserveOne(for: owner, host: host, otherThan: [])
+        return (client, try self.reserveOne(for: owner, host: host, otherThan: [client]))
     }
 
     /// The ports that a spec asks for, if no other place has them and nobody listens on them. Only under the lock.
@@ -133,13 +133,13 @@ struct PortRegistry: Sendable {
         }
     }
 
-    private func reserveOne(for owner: Owner, host: String, otherThan taken: Int?) throws(RuntimeError) -> Int {
+    private func reserveOne(for owner: Owner, host: String, otherThan taken: [Int]) throws(RuntimeError) -> Int {
         // Each member starts its search elsewhere. Otherwise a new member would get the port of one just removed, and that
         // one's clients would find the wrong cluster.
         let start = Int(truncatingIfNeeded: FNV1a.checksum(owner.member.path.utf8) % UInt64(self.range.count))
         for step in 0..<self.range.count {
             let port = self.range.lowerBound + (start + step) % self.range.count
-            guard port != taken, try self.isFree(port), nobodyListens(on: port, host: host) else { continue }
+            guard !taken.contains(port), try self.isFree(port), nobodyListens(on: port, host: host) else { continue }
             try self.write(port, owner)
             return port
         }

@@ -145,7 +145,8 @@ extension EndToEnd {
                 // A second agent, with a directory and a port of its own, is another machine.
                 let join = ["--join", "\(site.machines.address(of: "c")):7301", "--token", try await site.token()]
                 let own = ["--data-dir", "\(site.path)/new", "--port", "7303", "--name", "a"]
-                let agent = try site.start(on: "b", ["agent"] + join + own)
+                #expect(try await site.run(on: "b", ["agent", "--join-only"] + join + own).exitCode == 0)
+                let agent = try site.start(on: "b", ["agent", "--data-dir", "\(site.path)/new"])
                 defer { agent.killAndWait() }
                 let line = try await poll("the new machine is ready") {
                     try await site.run(on: "c", ["get", "hosts"]).text.split(separator: "\n").first {

@@ -252,7 +252,8 @@ extension ModelCluster {
         guard node.pid == nil else {
             throw ActionError(action: "Retire", reason: "Refused", message: "\(member) still runs")
         }
-        let path = "\(self.dataDirectory)/removed/\(member)-\(label)-\(self.movedAside.count)"
+        let host = node.place.host.map { "\($0):" } ?? ""
+        let path = "\(host)\(self.dataDirectory)/removed/\(member)-\(label)-\(self.movedAside.count)"
         self.movedAside.append(path)
         self.removed.append(RemovedData(path: path, member: member, label: label, movedAt: now, bytes: 64 << 20))
         self.removedClusters[path] = node.clusterID
