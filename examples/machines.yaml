@@ -7,6 +7,7 @@ spec:
   replicas: 3
   runtime:
     hosts: {}                        # any joined host; names: [a, b, c] selects some
+    ports: {client: 2379, peer: 2380}
   tls: {}                            # required with hosts; the controller issues the certificates
   bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty
   backup:
