@@ -147,8 +147,8 @@ struct PortRegistry: Sendable {
             .noPort, "no port from \(self.range.lowerBound) to \(self.range.upperBound) is free for \(owner.member.path)")
     }
 
-    /// The other member that has a port. The retained data of a deleted cluster does not count: its ports are only avoided where
-    /// any port will do.
+    /// The other member that has a port. The retained data of a deleted cluster does not count: its ports are only avoided
+    /// where any port will do.
     private func holder(of port: Int, but member: MemberDirectory) throws(RuntimeError) -> MemberDirectory? {
         guard try !self.isFree(port, but: member), let holder = try self.place(at: port) else { return nil }
         if let owner = try? holder.record(on: self.disk)?.owner, owner.uid == nil { return nil }
