@@ -82,7 +82,7 @@ extension ManifestFiles {
 }
 
 extension NamedObject {
-    fileprivate var identity: ResourceIdentity {
+    var identity: ResourceIdentity {
         ResourceIdentity(kind: Self.kind, namespace: self.metadata.namespace, name: self.metadata.name)
     }
 }

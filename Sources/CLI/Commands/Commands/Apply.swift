@@ -44,7 +44,7 @@ struct Apply: ControllerCommand {
     private static let attempts = 5
 
     func run(in context: Context) async throws {
-        let read = ManifestFiles.read(self.files)
+        let read = ManifestFiles.read(self.files).checkingNativeFlags()
         context.note((read.errors + read.warnings.map { "warning: \($0)" }).map { "\($0)\n" }.joined())
         var worst: CommandStatus = read.errors.isEmpty ? .done : .usage
         // An order is refused while its cluster does not exist, wherever the two stand.

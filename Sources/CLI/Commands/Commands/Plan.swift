@@ -36,8 +36,9 @@ struct PlanCommand: ControllerCommand {
         if let name = self.name {
             return self.show(try await context.client.plan(name), of: name, in: context)
         }
-        let read = ManifestFiles.read([self.file ?? ""])
+        let read = ManifestFiles.read([self.file ?? ""]).checkingNativeFlags()
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
+        for warning in read.warnings { context.note("warning: \(warning)\n") }
         let clusters = read.objects(in: context.client.namespace).compactMap { $0 as? EtcdCluster }
         guard !clusters.isEmpty else { throw CommandError(.usage, "\(self.file ?? "") contains no \(EtcdCluster.kind)") }
         for (index, cluster) in clusters.enumerated() {

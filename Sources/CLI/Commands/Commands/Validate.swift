@@ -21,7 +21,7 @@ struct Validate: ParsableCommand {
     var files: [String]
 
     func run() throws {
-        let read = ManifestFiles.read(self.files, knowsZone: Zones.machine()?.knows)
+        let read = ManifestFiles.read(self.files, knowsZone: Zones.machine()?.knows).checkingNativeFlags(assumesNew: true)
         Terminal.write((read.errors + read.warnings.map { "warning: \($0)" }).map { "\($0)\n" }.joined(), to: STDERR_FILENO)
         Terminal.write(Self.summary(of: read) + "\n", to: read.errors.isEmpty ? STDOUT_FILENO : STDERR_FILENO)
         if !read.errors.isEmpty { throw CommandError.quietly(.usage) }
