@@ -60,6 +60,10 @@ extension Alert {
             "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
             advice: "Check what blocks the controller from replacing the member.", part: "Degraded"),
         Alert(
+            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate, minutes: 15, .warning,
+            "The loss of one zone or node would lose quorum.",
+            advice: "Make a host or node available elsewhere, so that the controller can move a member.", part: "QuorumAtRisk"),
+        Alert(
             "EtcdUnobserved", Self.holds("Available", "unknown") + Self.unless("AuthenticationRequired"), minutes: 10, .warning,
             "The controller cannot observe the members, and changes nothing.",
             advice: "Restore the controller's access to the members' hosts and addresses.", part: "Available"),

@@ -54,6 +54,7 @@ package struct DecisionBuilder {
         self.view = ClusterView(input)
         self.status = input.cluster.status
         self.status.forgetFuture(after: input.now)
+        if self.status.observedGeneration != input.cluster.metadata.generation { self.status.moveAttempts = 0 }
         self.catalog = BackupCatalog(input.observed, self.status)
         self.memory = input.memory
         self.jobs = input.jobs

@@ -16,6 +16,8 @@ package struct Operation: Hashable {
     var startedAt: Timestamp
     /// One sentence for a person.
     var intent: String
+    /// Set if a member is added for a planned move.
+    var move: MemberMove?
 
     /// What is changed, with what the steps need to know.
     package enum Change: Hashable {
@@ -158,6 +160,7 @@ extension Operation {
         self.step = Step(rawValue: status.step) ?? .start
         self.startedAt = status.startedAt
         self.intent = status.intent
+        self.move = MemberMove(details: details)
     }
 
     var status: OperationStatus {
@@ -167,7 +170,9 @@ extension Operation {
         case .bootstrap(let members, let isAdoption):
             status.details["members"] = members.joined(separator: ",")
             if isAdoption { status.details["adopt"] = "true" }
-        case .addMember(_, let replaced): status.details["replaces"] = replaced
+        case .addMember(_, let replaced):
+            status.details = self.move?.details ?? [:]
+            status.details["replaces"] = replaced
         case .removeMember(_, let id, _): status.details["id"] = id.map { String($0, radix: 16) }
         case .restore(let restoration): status.details = restoration.details
         case .freeSpace, .delete: break

@@ -1,6 +1,7 @@
 public import ClusterState
 internal import Platform
 public import Resources
+internal import Runtimes
 
 /// Runs `decide` on a model of the cluster in which no fault occurs, and lists the steps.
 public enum Planner {
@@ -8,10 +9,10 @@ public enum Planner {
     public static let limit = 200
 
     public static func plan(_ start: DecisionInput) -> Plan {
-        var input = start
-        input.isPlan = true
+        var input = start.forPlan
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
         model.trustsSources = true
+        if start.cluster.spec.runtime.hosts != nil { model.hosts = start.observed.hosts }
         var steps: [PlanStep] = []
         var blocked: [BlockedAction] = []
         var idle = 0
@@ -43,7 +44,7 @@ public enum Planner {
                 break
             }
             input.observed = model.observe(input.cluster)
-            input.observed.engineRefusal = start.observed.engineRefusal
+            input.observed.keepUnmodelled(of: start.observed)
             // The model has no other cluster's backups, and a new cluster's data may depend on them.
             if decision.status.token == nil, decision.status.clusterID == nil, decision.status.operation == nil {
                 input.observed.snapshots = start.observed.snapshots
@@ -61,6 +62,11 @@ public enum Planner {
             }
         }
         var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
+        if steps.isEmpty, blocked.isEmpty, incomplete == nil, synced?.status != .false,
+            let ready = input.cluster.status.conditions.first(where: { $0.type == "Ready" && $0.status != .true })
+        {
+            summary = "No step is due now, but the cluster is not ready. \(ready.message)"
+        }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
         if start.cluster.status.clusterID == nil, isRestored, let source = start.cluster.spec.bootstrap?.restore?.from {
             summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(source)"
@@ -98,6 +104,30 @@ public enum Planner {
         }
         let worst = steps.map(\.risk).max { $0.rank < $1.rank } ?? .none
         return "\(steps.count) step\(steps.count == 1 ? "" : "s"); the highest risk is \(worst.rawValue)."
+    }
+}
+
+extension DecisionInput {
+    fileprivate var forPlan: DecisionInput {
+        var input = self
+        input.isPlan = true
+        for member in self.cluster.status.members where member.state == .unhealthy && self.cluster.status.phase != .paused {
+            if let since = member.unhealthySince { input.memory.absences.assume(member.name, unhealthyFor: self.now - since) }
+        }
+        return input
+    }
+}
+
+extension ObservedCluster {
+    /// Carries over what the model does not simulate from the observation that the plan started with.
+    fileprivate mutating func keepUnmodelled(of start: ObservedCluster) {
+        self.engineRefusal = start.engineRefusal
+        self.hosts = start.hosts
+        self.volumes = start.volumes
+        for (index, process) in self.processes.enumerated() {
+            let same = start.processes.first { $0.place.name == process.place.name && $0.pid == process.pid }
+            self.processes[index].isPodOutdated = same?.isPodOutdated
+        }
     }
 }
 

@@ -19,6 +19,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var members: [MemberStatus] = []
     /// The highest number that a member in a pod was ever named by: it only grows, so that no name is used twice.
     public var lastMemberNumber = 0
+    /// How many planned replacements of a healthy member have begun since one succeeded, or the spec changed.
+    package var moveAttempts = 0
     public var backup = BackupStatus()
     public var maintenance = MaintenanceStatus()
     /// Nil for a cluster without TLS.

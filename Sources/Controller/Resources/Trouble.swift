@@ -211,6 +211,7 @@ private struct Alarm: Sendable {
                 "Fix the error in the controller's log. It retries automatically; to see its next steps: quorate "
                     + "plan \(name)"
             }),
+        Alarm("QuorumAtRisk", .true, "Members not spread", when: { cluster, _ in !cluster.isChanging }),
     ]
 
     private static let ofBackups: [Alarm] = [

@@ -8,6 +8,11 @@ public struct VolumeObservation: Sendable, Hashable {
     public var classes: [VolumeClass]?
     /// The volumes of the controller's own pod; nil where it runs in none.
     public var controllerMounts: Mounts?
+    /// PVCs whose volume is still smaller than the spec requires, and whose expansion was not refused.
+    package var resizing: [WaitingClaim] = []
+    /// The members whose PVC is not in the storage class that the spec names, and why they cannot be replaced now.
+    package var otherClassMembers: [String] = []
+    package var classObstacle: WaitingClaim?
 
     public init() {}
 }

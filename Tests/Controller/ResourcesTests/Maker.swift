@@ -346,6 +346,7 @@ struct Maker {
         status.revision = self.int()
         status.members = self.list { $0.member() }
         status.lastMemberNumber = self.int()
+        status.moveAttempts = self.int()
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
         status.jobs = self.list { $0.job() }
         status.backup.lastSnapshot = self.maybe { $0.artifact() }

@@ -70,8 +70,9 @@ struct Drain: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Cordon a host, and move its members to other hosts.",
         discussion: """
-            Each member is replaced by one that first joins on another host, so that no cluster loses fault tolerance. The \
-            command waits until the host is empty. Ctrl-C does not cancel the drain.
+            Each member is replaced by one that first joins on another host, in the same zone if that keeps the members \
+            spread. The command waits until the host is empty, and warns if one zone then holds a quorum.
+            Ctrl-C does not cancel the drain.
 
             Examples:
               quorate drain b
@@ -87,14 +88,29 @@ struct Drain: ControllerCommand {
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
+        let affected = await self.clusters(in: context).filter { $0.status.members.contains { $0.host == self.name } }
+            .map(\.metadata.uid)
+        var reported: Set<String> = []
         var host = try await context.client.patch(EtcdHost.self, self.name, #"{"spec":{"unschedulable":true,"drain":true}}"#)
         let deadline = context.clock.uptime() + self.timeout.duration
         var last = -1
         while true {
             // The count is up to a second old.
-            if last >= 0, host.status.members == 0 { return context.print("\(host.reference) drained") }
+            if last >= 0, host.status.members == 0 {
+                for cluster in await self.clusters(in: context) where affected.contains(cluster.metadata.uid) {
+                    guard let risk = cluster.condition("QuorumAtRisk") else { continue }
+                    context.note("warning: \(cluster.metadata.name): \(risk.message)\n")
+                }
+                return context.print("\(host.reference) drained")
+            }
             if host.status.members != last { context.note("\(self.name) has \(Human.count(host.status.members, "member"))\n") }
             last = host.status.members
+            for cluster in await self.clusters(in: context) where affected.contains(cluster.metadata.uid) {
+                for blocked in cluster.status.blocked where !blocked.goesOnByItself {
+                    let line = "\(cluster.metadata.name): \(blocked.action) is blocked: \(blocked.reason)"
+                    if reported.insert(line).inserted { context.note("\(line). It continues when: \(blocked.unblockedWhen)\n") }
+                }
+            }
             guard context.clock.uptime() < deadline else { break }
             try await context.clock.sleep(for: .seconds(1))
             host = try await context.client.get(EtcdHost.self, self.name)
@@ -102,5 +118,10 @@ struct Drain: ControllerCommand {
         guard self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
         throw CommandError(
             .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe ec NAME")
+    }
+
+    /// Only for warnings, so a failure to list them does not fail the drain.
+    private func clusters(in context: Context) async -> [EtcdCluster] {
+        (try? await context.client.list(EtcdCluster.self).items) ?? []
     }
 }

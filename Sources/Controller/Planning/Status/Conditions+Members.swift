@@ -38,7 +38,7 @@ extension Conditions {
     }
 
     /// Whether the cluster cannot become what its spec says before this is done. Backups and maintenance wait without that.
-    private static func concernsMembers(_ blocked: BlockedAction) -> Bool {
+    static func concernsMembers(_ blocked: BlockedAction) -> Bool {
         let actions = [
             "Everything", "Bootstrap", "Provision", "Start", "Restart", "AddMember", "AddLearner", "Promote", "Replace",
             "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete",
@@ -103,7 +103,7 @@ extension Conditions {
         if outdated.isEmpty, let refusal = self.builder.quotaRefusal {
             return self.make("AllMembersUpdated", .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
         }
-        if outdated.isEmpty, let refusal = self.builder.sizeRefusal {
+        if outdated.isEmpty, self.builder.inOtherStorageClass.isEmpty, let refusal = self.builder.sizeRefusal {
             return self.make("AllMembersUpdated", .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
         }
         // Of members that do not run, or that no leader lists, nothing is known.
@@ -136,6 +136,7 @@ extension Conditions {
             let names = members.map(\.name).joined(separator: ", ")
             return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
         }
+        let storageClass = self.builder.spec.runtime.kubernetes?.storage.storageClass ?? ""
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
             ?? condition(
@@ -143,6 +144,11 @@ extension Conditions {
             ?? condition(
                 self.builder.membersIgnoringFlags, "AgentOutdated",
                 "its agent ignores some options of the spec: upgrade the agent.")
+            ?? condition(self.builder.onUnlistedHosts, Self.notUpdated, "not on a host of spec.runtime.hosts.names.")
+            ?? condition(self.builder.inOtherStorageClass, Self.notUpdated, "not in the storage class \(storageClass) yet.")
+            ?? self.builder.input.observed.volumes?.resizing.first.map {
+                self.make("AllMembersUpdated", .false, Self.notUpdated, "\($0.reason), until \($0.remedy).")
+            }
     }
 }
 

@@ -51,10 +51,13 @@ extension DecisionBuilder {
         }
         for request in WaitingClaim.Request.allCases {
             guard let refusal = self.refusal(of: request) else { continue }
-            if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue }) {
+            if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue && !$0.goesOnByItself }) {
                 self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
             }
             self.block(request.rawValue, refusal.reason, until: refusal.until)
+        }
+        if self.sizeRefusal == nil, let claim = self.input.observed.volumes?.resizing.first {
+            self.block(claim.wish.rawValue, claim.reason, until: claim.remedy, isTransient: true)
         }
         if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
             self.event(advice.reason, advice.message, .warning)
@@ -78,8 +81,7 @@ extension DecisionBuilder {
                 "VolumesIgnoreZones",
                 "The storage class \(found.name) has volumeBindingMode Immediate: volumes are provisioned before "
                     + "pods are scheduled, so members may share a zone or be unschedulable. Set a class with "
-                    + "WaitForFirstConsumer in spec.runtime.kubernetes.storage.class. It applies to members that are "
-                    + "added later."
+                    + "WaitForFirstConsumer in spec.runtime.kubernetes.storage.class. The members are then replaced."
             )
         }
         return nil

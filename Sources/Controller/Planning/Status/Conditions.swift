@@ -29,6 +29,7 @@ struct Conditions {
             + [
                 self.backupVerified(), self.updateAdvised(), self.synced(), self.removedData(), self.membersShareNode(),
                 self.storageAdvised(), self.backupStoreLimited(), self.predecessorBackups(), self.adopting(),
+                self.quorumAtRisk(),
             ].compactMap(\.self)
             + self.restarts() + self.troubles()
     }
@@ -117,6 +118,7 @@ struct Conditions {
             return self.make("Quorate", .true, "Quorate", "\(following) of \(self.view.voters.count) voters follow the leader.")
         }
         if let withheld = self.withheld("Quorate") { return withheld }
+        if self.status.operation?.type == .restore { return self.make("Quorate", .false, "Restoring", self.why) }
         if let kept = self.kept("Quorate") { return kept }
         if self.builder.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {

@@ -33,6 +33,7 @@ extension DecisionBuilder {
         }
         self.reportCertificates()
         self.reportHosts()
+        self.reportSpread()
         self.reportQuota()
         self.reportVolumes()
         self.reportLoss()

@@ -22,6 +22,10 @@ extension EtcdClusterStatus: Fielded {
             "lastMemberNumber", &self.lastMemberNumber, .integer,
             "The highest ordinal in the name of a member in a pod. Ordinals are never reused.",
             isOmitted: self.lastMemberNumber == 0)
+        list.field(
+            "moveAttempts", &self.moveAttempts, .integer,
+            "Attempts to move a member to another storage class, zone or node since one succeeded, or the spec changed.",
+            isOmitted: self.moveAttempts == 0)
         list.field("backup", &self.backup, .object, "Snapshots and the WAL archive.")
         list.field("maintenance", &self.maintenance, .object, "The last compaction and defragmentation.")
         list.field("tls", &self.tls, .object, "Certificates and their expiry. Absent without TLS.")

@@ -80,7 +80,9 @@ extension PodStorageSpec: Fielded {
             "The size of a member's volume. It holds the database, a copy of it during defragmentation, and the "
                 + "WAL. It can only grow.")
         list.field(
-            "class", &self.storageClass, .storageClass, "The StorageClass of the PVCs. If omitted, the default class is used.")
+            "class", &self.storageClass, .storageClass,
+            "The StorageClass of the PVCs. A change replaces the members one at a time. If omitted, new PVCs get the default "
+                + "class.")
     }
 }
 

@@ -18,6 +18,7 @@ tests:
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Unobserved',type='Available',status='unknown'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ControllerRefused',type='AuthenticationRequired',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='CertificateExpiry',type='CertificateExpiry',status='true'}", values: "1+0x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='QuorumAtRisk',type='QuorumAtRisk',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='SlowLog',type='SlowLog',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='SlowCommits',type='SlowCommits',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='SlowNetwork',type='SlowNetwork',status='true'}", values: "1+0x30"}
@@ -105,6 +106,7 @@ tests:
     - {labels: "{alertname='EtcdUnobserved',namespace='shop',cluster='Unobserved'}", value: 1}
     - {labels: "{alertname='EtcdControllerRefused',namespace='shop',cluster='ControllerRefused'}", value: 1}
     - {labels: "{alertname='EtcdCertificateExpiry',namespace='shop',cluster='CertificateExpiry'}", value: 1}
+    - {labels: "{alertname='EtcdQuorumAtRisk',namespace='shop',cluster='QuorumAtRisk'}", value: 1}
     - {labels: "{alertname='EtcdSlowLog',namespace='shop',cluster='SlowLog'}", value: 1}
     - {labels: "{alertname='EtcdSlowCommits',namespace='shop',cluster='SlowCommits'}", value: 1}
     - {labels: "{alertname='EtcdSlowNetwork',namespace='shop',cluster='SlowNetwork'}", value: 1}

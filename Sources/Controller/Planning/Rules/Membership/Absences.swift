@@ -22,6 +22,11 @@ public struct Absences: Sendable, Hashable {
         var isAfterStart = false
     }
 
+    /// Starts from what the status says. A plan has no observations of its own to count.
+    mutating func assume(_ member: String, unhealthyFor duration: Duration) {
+        self.unhealthy[member] = self.unhealthy[member] ?? max(duration, .zero)
+    }
+
     /// The most that one observation adds. They follow each other within seconds.
     private static let longestStep = Duration.seconds(10)
 

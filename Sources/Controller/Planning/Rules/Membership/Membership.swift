@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import Domain
 internal import EtcdWire
+internal import Platform
 internal import Resources
 internal import Runtimes
 
@@ -43,6 +44,7 @@ extension DecisionBuilder {
         }
         if voters.count > self.spec.replicas {
             guard let victim = self.victim() else { return nil }
+            if victim.isHealthy, !victim.isLost, !self.differing.contains(victim) { self.status.moveAttempts = 0 }
             let why =
                 self.differing.contains(victim)
                 ? "Its data differs" : "Scale from \(voters.count) to \(self.spec.replicas)"
@@ -62,7 +64,7 @@ extension DecisionBuilder {
                 "Replace \(member.name)", "its data differed from the others'",
                 until: "its data is compared again, and still differs")
         }
-        guard let member = self.moving.first else { return nil }
+        guard let member = self.moving.first else { return self.beginPlannedMove() }
         guard !self.hasNoFreeHost else {
             // Wrong answers are worse than a smaller margin, and its own machine is free once it went.
             if self.isCondemned(member), self.allHealthy(toDo: "Replace \(member.name)"), self.mayRemove(member) {
@@ -78,12 +80,13 @@ extension DecisionBuilder {
         return self.beginAddition(replacing: member.name)
     }
 
-    mutating func beginAddition(replacing old: String?) -> RuleResult? {
+    mutating func beginAddition(replacing old: String?, as move: MemberMove? = nil) -> RuleResult? {
         let name = self.runtime.needsFreshNames ? self.spare ?? self.takeNames(1)[0] : self.freeName()
         let count = self.view.voters.count
         let scaling = self.isAdopting ? "Adopt the cluster" : "Scale from \(count) to \(self.spec.replicas)"
         let intent = old.map { "Replace \($0) with \(name)." } ?? "\(scaling): add \(name)."
         self.begin(.addMember(name, replacing: old), step: .provision, intent: intent)
+        self.operation?.move = move
         return self.continueAddition(of: name, replacing: old)
     }
 
@@ -100,7 +103,10 @@ extension DecisionBuilder {
         let member = self.view[name]
         if let member, member.entry != nil, !member.isLearner { return self.completeAddition(of: member, replacing: old) }
         // The spec may want fewer members by now: one that does not vote yet is removed again.
-        let isExtra = !self.leaving.isEmpty || !self.hasCopy || self.mayReturn(old)
+        let move = self.operation?.move
+        let isExtra =
+            move.map { self.continues($0, from: old, to: member) }
+            ?? (!self.leaving.isEmpty || !self.hasCopy || self.mayReturn(old))
         let isUnwanted =
             self.isAdopting
             ? !self.takesMoreOver(replacing: old) : self.view.voters.count >= self.spec.replicas + (isExtra ? 1 : 0)
@@ -120,7 +126,7 @@ extension DecisionBuilder {
         guard let entry = member?.entry else {
             if process.data != .empty || process.pid != nil { return self.clearPlace(name, label: "leftover") }
             // etcd takes no new member while one is away.
-            if let old, self.mayReturn(old) {
+            if let old, move == nil, self.mayReturn(old) {
                 self.begin(
                     .removeMember(old, id: nil, isReplaced: true), step: .removeMember, intent: "Replace \(old) with \(name).")
                 return self.continueRemoval()
@@ -248,7 +254,7 @@ extension DecisionBuilder {
     }
 
     /// Whether a member has been unhealthy for as long as the spec allows.
-    private func isOverdue(_ member: MemberView) -> Bool {
+    func isOverdue(_ member: MemberView) -> Bool {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
@@ -268,30 +274,39 @@ extension DecisionBuilder {
 // MARK: Removing
 
 extension DecisionBuilder {
-    /// Which voter goes next when there are too many: one that lost its data, one whose data differs, one that is not healthy,
-    /// else the highest ordinal; the leader last.
+    /// Which voter goes next when there are too many. If several go, the leader is the last of them.
     private func victim() -> MemberView? {
-        let voters = self.view.voters
-        let surplus = voters.count - self.spec.replicas
-        guard surplus > 0 else { return nil }
-        let ranked = voters.sorted { left, right in
-            let ranks = (self.removalRank(left), self.removalRank(right))
-            return ranks.0 == ranks.1 ? right.name.naturallyPrecedes(left.name) : ranks.0 < ranks.1
+        var voters = self.view.voters
+        var candidates: [MemberView] = []
+        while voters.count > self.spec.replicas, let next = self.firstToRemove(of: voters) {
+            candidates.append(next)
+            voters.removeAll { $0.name == next.name }
         }
-        let candidates = ranked.prefix(surplus)
-        return candidates.first { $0.name != self.view.leader } ?? candidates.first
+        return self.leaderLast(candidates).first
+    }
+
+    /// One that lost its data, whose data differs, that is not healthy, or that is to be replaced. Among equals it is one in
+    /// the fullest zone, then on the fullest node, then the next to be replaced, then the one with the highest ordinal.
+    func firstToRemove(of voters: [MemberView]) -> MemberView? {
+        let queue = (self.leaving + self.inOtherStorageClass).map(\.name)
+        func order(_ member: MemberView) -> [Int] {
+            let crowding = FailureDomain.allCases.map { -self.neighbors(of: member, in: $0, among: voters).count }
+            return [self.removalRank(member)] + crowding + [queue.firstIndex(of: member.name) ?? 0]
+        }
+        return voters.reversed().min { order($0).lexicographicallyPrecedes(order($1)) }
     }
 
     private func removalRank(_ member: MemberView) -> Int {
         if member.isLost { return 0 }
         // One that is silent for a moment may have the right data.
         if self.differing.contains(member) { return 1 }
-        return !member.isHealthy ? 2 : self.leaving.contains(member) ? 3 : 4
+        return !member.isHealthy ? 2 : self.leaving.contains(member) ? 3 : self.inOtherStorageClass.contains(member) ? 4 : 5
     }
 
     /// Removes a voter that lost its data, or has been unhealthy for longer than the spec allows. A new member with a new id
     /// then replaces it. Removing first costs nothing: with one voter down, V and V-1 members tolerate the same.
     private mutating func replaceBroken() -> RuleResult? {
+        self.reportPendingReplacements()
         for member in self.view.listed where member.isLost || (!member.isHealthy && self.isOverdue(member)) {
             guard self.isOurs(member) else {
                 self.block(
@@ -329,6 +344,21 @@ extension DecisionBuilder {
             return self.continueRemoval()
         }
         return nil
+    }
+
+    /// Says until when the controller waits for unhealthy voters.
+    private mutating func reportPendingReplacements() {
+        for member in self.view.voters where !member.isLost && !self.isOverdue(member) && self.isOurs(member) {
+            // A restart takes a moment, and is not worth a report.
+            guard let elapsed = self.memory.absences.unhealthy[member.name], elapsed >= Absences.timeout else { continue }
+            let due = self.now + (self.spec.recovery.memberLossReplaceAfter - elapsed)
+            let host = member.isUnreachable && self.hasNoFreeHost ? " and \(self.hostRemedy)" : ""
+            self.block(
+                "Replace \(member.name)",
+                (member.isUnreachable ? self.unreachable(member.host ?? "") : "it is unhealthy") + ", but may recover",
+                until: "it recovers; or spec.recovery.memberLoss.replaceAfter has passed, at "
+                    + "\(Timestamp(seconds: due.seconds)) at the earliest\(host.isEmpty ? "" : ",")\(host)", isTransient: true)
+        }
     }
 
     /// Whether another member is lost for good, and can be replaced once nothing else is under way.

@@ -30,13 +30,13 @@ extension DecisionBuilder {
     /// - Parameter others: Machines that were chosen just now.
     func freeHost(besides others: [String]) -> String? {
         guard let wanted = self.spec.runtime.hosts else { return nil }
-        let taken = Set(self.view.members.compactMap { $0.process?.place.host } + others)
         func zone(_ host: Host) -> String { host.labels[wanted.spreadBy] ?? "" }
-        let zones = self.input.observed.hosts.filter { taken.contains($0.name) }.map(zone)
-        let free = self.input.observed.hosts.filter { host in
-            host.isReady && host.isSchedulable && !taken.contains(host.name)
-                && (wanted.names.isEmpty || wanted.names.contains(host.name))
-        }
+        // A member that is about to leave does not count for its zone.
+        let leaving = self.leaving.first?.name
+        let staying = self.view.members.filter { $0.name != leaving && ($0.entry != nil || !self.view.membershipKnown) }
+        let occupied = Set(staying.compactMap(\.host) + others)
+        let zones = self.input.observed.hosts.filter { occupied.contains($0.name) }.map(zone)
+        let free = self.availableHosts(for: self.operation?.move).filter { !others.contains($0.name) }
         let former = self.formerHosts
         return free.min { left, right in
             if former.contains(left.name) != former.contains(right.name) { return former.contains(left.name) }
@@ -62,8 +62,18 @@ extension DecisionBuilder {
         return Set(self.input.observed.hosts.filter(self.ranBeforeRestore).map(\.name))
     }
 
+    /// The hosts or nodes that can take a new member now.
+    func availableHosts(for move: MemberMove?) -> [Host] {
+        let taken = self.runtime.choosesNodes ? [] : self.view.members.compactMap(\.host)
+        return self.candidateHosts.filter { host in
+            host.isReady && host.isSchedulable && !taken.contains(host.name)
+                && move?.allows(host: host.name, zone: self.location(of: host.name, in: .zone)) != false
+        }
+    }
+
     var hostRemedy: String {
         "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
+            + (self.spec.runtime.hosts?.names.isEmpty == false ? ", and is in spec.runtime.hosts.names" : "")
     }
 
     /// Whether a member's machine is to have none.
@@ -72,7 +82,7 @@ extension DecisionBuilder {
     }
 
     /// Voters that others are to replace while they serve: those whose data differs, then those on machines that are being
-    /// drained, the leader last.
+    /// drained or that the spec no longer names, the leader last.
     var leaving: [MemberView] {
         let differing = self.differing
         return differing + self.displaced.filter { !differing.contains($0) }
@@ -87,7 +97,14 @@ extension DecisionBuilder {
     private var displaced: [MemberView] {
         // A pod goes to another node by itself, with its claim. Only a member that is alone needs another one first.
         if self.runtime.reschedulesMembers, self.spec.replicas > 1 { return [] }
-        let members = self.view.voters.filter { !$0.isUnreachable && self.isDrained($0) }
-        return members.filter { $0.name != self.view.leader } + members.filter { $0.name == self.view.leader }
+        let unlisted = self.onUnlistedHosts
+        return self.leaderLast(self.view.voters.filter { !$0.isUnreachable && (self.isDrained($0) || unlisted.contains($0)) })
+    }
+
+    /// Voters on hosts that `spec.runtime.hosts.names` does not have.
+    var onUnlistedHosts: [MemberView] { self.view.voters.filter { $0.host.map(self.specAllows) == false } }
+
+    func leaderLast(_ members: [MemberView]) -> [MemberView] {
+        members.filter { $0.name != self.view.leader } + members.filter { $0.name == self.view.leader }
     }
 }

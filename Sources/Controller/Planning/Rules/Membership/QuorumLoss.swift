@@ -15,7 +15,9 @@ extension DecisionBuilder {
         let duration = self.memory.absences.quorum ?? .zero
         let overdue = duration >= self.spec.recovery.quorumLossWaitFor
         guard certain || overdue else {
-            return self.wait("No quorum for \(Int(duration.inSeconds)) s: waiting for members to come back.")
+            return self.wait(
+                "No quorum for \(Int(duration.inSeconds)) s: waiting for members to come back, for up to "
+                    + "\(self.spec.recovery.quorumLossWaitFor.components.seconds) s (spec.recovery.quorumLoss.waitFor).")
         }
         if self.status.phase != .quorumLost {
             self.event("QuorumLost", self.lossMessage(survivors, certain: certain), .warning)

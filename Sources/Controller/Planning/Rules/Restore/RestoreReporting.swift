@@ -14,7 +14,8 @@ extension DecisionBuilder {
         let isGrown =
             self.view.isQuorate && self.view.voters.count == wanted && ready == wanted && self.operation == nil
         for restore in self.input.requests.restores where restore.status.phase == .growing {
-            let message = "\(ready) of \(wanted) members are up (\(min(100, ready * 100 / max(1, wanted))) %)"
+            let message =
+                "\(ready) of \(wanted) members are up (\(min(100, ready * 100 / max(1, wanted))) %)" + self.growthObstacle
             if isGrown {
                 // First: after a crash in between, this one is still there to tell them by.
                 self.answerRepeated(of: restore)
@@ -23,6 +24,16 @@ extension DecisionBuilder {
                 self.write(restore, .growing, message)
             }
         }
+    }
+
+    /// What keeps a restored cluster from growing, as sentences to append; empty if nothing has for more than a few seconds.
+    private var growthObstacle: String {
+        let blocked = self.cluster.status.blocked.first {
+            Conditions.concernsMembers($0) && (!$0.goesOnByItself || self.now - $0.since >= .seconds(15))
+        }
+        guard let blocked else { return "" }
+        return ". The data is restored\(self.view.isQuorate ? ", and the cluster serves clients" : ""). "
+            + "\(blocked.action) is blocked: \(blocked.reason). It continues when: \(blocked.unblockedWhen)"
     }
 
     /// Shows what a restore would do. It changes and blocks nothing.

@@ -1,0 +1,80 @@
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+// Replacing healthy members, to change their storage class or to spread them. The new member is promoted before the old one is
+// removed, and the old one's data is kept.
+
+extension DecisionBuilder {
+    /// Each failed attempt may leave a volume behind, so their number is limited.
+    private static let maxMoveAttempts = 3
+    /// How long a move for spread may wait for its new member to start. Rolling restarts wait meanwhile.
+    private static let spreadTimeout = Duration.seconds(300)
+
+    var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
+    var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
+
+    /// Voters whose PVC is not in the storage class of the spec, the leader last.
+    var inOtherStorageClass: [MemberView] {
+        self.leaderLast(self.view.voters.filter { self.input.observed.volumes?.otherClassMembers.contains($0.name) == true })
+    }
+
+    mutating func beginPlannedMove() -> RuleResult? {
+        if let member = self.inOtherStorageClass.first { return self.changeStorageClass(of: member) }
+        if self.concentrations.isEmpty { self.status.moveAttempts = 0 }
+        guard !self.isPinnedToHosts, !self.hasGivenUpMoves, self.outdated.isEmpty, self.differing.isEmpty,
+            self.view.listed.allSatisfy({ $0.isHealthy && !$0.isUnreachable }), self.operation == nil,
+            let (member, move, cause) = self.spreadingMove
+        else { return nil }
+        // A host that has just come back may fail again. The wait starts anew whenever a turn does not get here.
+        let action = "Spread members"
+        let since = self.cluster.status.blocked.first { $0.action == action }?.since ?? self.now
+        let due = since + self.spec.recovery.memberLossReplaceAfter
+        guard due <= self.now else {
+            self.block(
+                action, cause.description,
+                until: "the move has been possible for spec.recovery.memberLoss.replaceAfter, at \(due)", isTransient: true)
+            return nil
+        }
+        return self.begin(move, of: member, because: cause.description)
+    }
+
+    private mutating func changeStorageClass(of member: MemberView) -> RuleResult? {
+        let action = "Move \(member.name)"
+        if let obstacle = self.input.observed.volumes?.classObstacle {
+            self.block(action, obstacle.reason, until: obstacle.remedy)
+            return nil
+        }
+        guard !self.hasGivenUpMoves else {
+            self.block(action, "\(Self.maxMoveAttempts) new members in a row failed to replace it", until: self.moveRetry)
+            return nil
+        }
+        guard self.allHealthy(toDo: action), self.differing.isEmpty, self.operation == nil else { return nil }
+        return self.begin(self.move(of: member, for: .storageClass), of: member, because: "the storage class has changed")
+    }
+
+    private mutating func begin(_ move: MemberMove, of member: MemberView, because cause: String) -> RuleResult? {
+        self.status.moveAttempts += 1
+        self.event("MemberMoving", "\(member.name) is being replaced: \(cause).")
+        return self.beginAddition(replacing: member.name, as: move)
+    }
+
+    /// Whether the planned move in progress goes on.
+    /// - Parameter new: The new member, which is not a voter yet; nil until it is provisioned.
+    mutating func continues(_ move: MemberMove, from old: String?, to new: MemberView?) -> Bool {
+        // The repair of a lost member must not wait for a move, or be bound by its exclusions.
+        let needsRepair = self.view.voters.contains { $0.isLost || !$0.isHealthy && self.isOverdue($0) }
+        if needsRepair, new?.isHealthy != true { return false }
+        if let new, new.entry == nil, !move.allows(host: new.host, zone: self.location(of: new.host, in: .zone)) {
+            return false
+        }
+        guard move.reason == .spread else { return self.inOtherStorageClass.contains { $0.name == old } }
+        if new?.isRunning != true, let start = self.operation?.startedAt, self.now - start > Self.spreadTimeout {
+            self.status.moveAttempts = Self.maxMoveAttempts
+            return false
+        }
+        return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
+    }
+}
