@@ -30,9 +30,9 @@ extension APIServer {
         var message: String
     }
 
-    /// The node with the fewest pods of the same owner, then with the fewest. Affinities are not looked at.
+    /// The node with the fewest pods of the same owner, then with the fewest. Of affinities, only a required `NotIn` counts.
     private func place(for pod: Node, _ namespace: String) -> Result<String, NoPlace> {
-        var nodes = self.table.all("nodes").map(\.object).filter { Self.takes($0, pod) }
+        var nodes = self.table.all("nodes").map(\.object).filter { Self.takes($0, pod) && !Self.excludes(pod, $0) }
         for name in Self.claims(of: pod) {
             let key = ObjectKey(resource: "persistentvolumeclaims", namespace: namespace, name: name)
             guard let claim = self.table[key] else {
@@ -73,6 +73,17 @@ extension APIServer {
         let taints = node.at("spec", "taints")?.sequence ?? []
         return node.at("spec", "unschedulable") != true && wanted.allSatisfy { node.labels[$0.key] == $0.value.string }
             && taints.allSatisfy { $0["effect"] == "PreferNoSchedule" || self.tolerates(pod, $0) }
+    }
+
+    private static func excludes(_ pod: Node, _ node: Node) -> Bool {
+        let required = pod.at("spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
+        let values = node.labels.merging(["metadata.name": node.name]) { $1 }
+        return required?["nodeSelectorTerms"]?.sequence?.allSatisfy { term in
+            ["matchExpressions", "matchFields"].flatMap { term[$0]?.sequence ?? [] }.contains { rule in
+                let value = values[rule["key"]?.string ?? ""]
+                return rule["operator"] == "NotIn" && rule["values"]?.sequence?.contains { $0.string == value } == true
+            }
+        } ?? false
     }
 
     static func tolerates(_ pod: Node, _ taint: Node) -> Bool {
