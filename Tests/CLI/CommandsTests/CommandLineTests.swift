@@ -219,6 +219,24 @@ struct CommandLineTests {
         #expect(unknown.objects.isEmpty && unknown.errors.count == 1 && unknown.errors[0].hasPrefix(place))
     }
 
+    @Test(
+        "Flags that a native member refuses are errors, or warnings where the cluster may run etcd",
+        arguments: [
+            ("type: Native", "--enable-v2", 1, 1), ("", "--log-level=loud", 1, 0), ("", "--max-wal=3", 1, 0),
+            ("type: Etcd", "--enable-v2", 0, 0), ("version: '3.4'", "--enable-v2", 0, 0), ("", "--log-level=warn", 0, 0),
+        ])
+    func nativeFlags(engine: String, flag: String, problems: Int, certain: Int) throws {
+        let file = try TemporaryFile(
+            "apiVersion: quorate.dev/v1alpha1\nkind: EtcdCluster\nmetadata: {name: a}\n"
+                + "spec: {engine: {\(engine)}, options: {extraArgs: [\(flag)]}}\n")
+        defer { file.remove() }
+        let read = ManifestFiles.read([file.path])
+        #expect(read.checkingNativeFlags(assumesNew: true).errors.count == problems)
+        let applied = read.checkingNativeFlags()
+        #expect(applied.errors.count == certain && applied.warnings.count == problems - certain)
+        #expect(applied.objects.count == 1 - certain)
+    }
+
     @Test("The machine's time zones are the files of its database, and nothing beside it")
     func zones() throws {
         let disk = SimulatedDisk(seed: 1)

@@ -29,7 +29,7 @@ struct Conditions {
             + [
                 self.backupVerified(), self.updateAdvised(), self.synced(), self.removedData(), self.membersShareNode(),
                 self.storageAdvised(), self.backupStoreLimited(), self.predecessorBackups(), self.adopting(),
-                self.quorumAtRisk(),
+                self.quorumAtRisk(), self.fieldsDeferred(),
             ].compactMap(\.self)
             + self.restarts() + self.troubles()
     }
