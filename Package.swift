@@ -63,7 +63,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
     ],
     "Runtimes": [
-        Module("Runtimes", "Backups CPlatform Domain Platform"),
+        Module("Runtimes", "Backups CPlatform Domain MemberCore Platform"),
         Module(
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Operator Platform Resources",
@@ -92,7 +92,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Pages", "CPages"),
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
         Module("Rendering", "Backups Domain Drills EtcdWire Platform Recovery Resources YAML ArgumentParser"),
-        Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Platform Rendering Resources Runtimes YAML"),
+        Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
         Module(
             "Commands",
             "APIServer Adoption Agents Backups CMalloc CZlib Certificates ClusterState Codecs ControllerRuntime",

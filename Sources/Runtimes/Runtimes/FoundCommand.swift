@@ -1,4 +1,5 @@
 internal import Glibc
+internal import MemberCore
 
 /// How an etcd was started that runs on this machine, whoever did it: read from `/proc`.
 struct FoundCommand: Sendable, Hashable {
@@ -16,7 +17,7 @@ struct FoundCommand: Sendable, Hashable {
     var dataDirectory: String
     /// The directory that the process was started in, from where its paths count.
     let workingDirectory: String
-    private let pid: Int32
+    let pid: Int32
 
     /// Nil for a process that is no member of etcd, or not to be seen.
     init?(_ pid: Int32) throws(RuntimeError) {
@@ -39,15 +40,11 @@ struct FoundCommand: Sendable, Hashable {
             guard parts.count == 2 else { continue }
             self.environment[String(decoding: parts[0], as: UTF8.self)] = String(decoding: parts[1], as: UTF8.self)
         }
-        self.settings = FoundSettings.read(environment: self.environment)
-            .merging(FoundSettings.read(arguments: self.arguments)) { $1 }
-        if let file = self.settings["config-file"] {
-            // With a file etcd goes by nothing else.
-            let path = "/proc/\(pid)/root" + Self.absolute(file, in: directory)
-            let read = FoundSettings.read(file: try readFile(path))
-            self.settings = read ?? [:]
-            self.unreadFile = read == nil || read?.isEmpty == true ? file : nil
+        let settings = try EtcdSettings(arguments: self.arguments, environment: self.environment) { file throws(RuntimeError) in
+            try readFile("/proc/\(pid)/root" + Self.absolute(file, in: directory))
         }
+        self.settings = settings.values
+        self.unreadFile = settings.unreadFile
         self.dataDirectory = ""
         self.dataDirectory = self.absolute(self.settings["data-dir"] ?? "\(self.name).etcd")
     }

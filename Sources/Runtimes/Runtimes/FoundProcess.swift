@@ -28,6 +28,9 @@ public struct FoundProcess: Sendable, Hashable, Codable {
     /// Who is connected to its client ports, see ``ConnectedClients``. Nil where nobody wants to know, and from agents of
     /// earlier versions.
     public var clients: [String]?
+    /// True if its environment or configuration file could not be read. Its name and URLs may then be etcd's defaults instead
+    /// of its own, and ``obstacle`` has the cause.
+    package var hasUnreadSettings: Bool?
     /// The machine; nil for the controller's own.
     public var host: String?
 

@@ -58,6 +58,7 @@ extension ProcessRuntime {
             peerURLs: command.urls("initial-advertise-peer-urls", "http://localhost:2380"), arguments: command.arguments,
             environment: command.environment)
         process.settings = command.settings
+        if command.isHidden || command.unreadFile != nil { process.hasUnreadSettings = true }
         for name in process.settings.keys where name.hasSuffix("-file") {
             process.settings[name] = process.settings[name].map(command.absolute)
         }
@@ -240,15 +241,14 @@ extension FoundCommand {
     /// - Parameter directory: Its data directory, if its files are this machine's.
     func obstacle(visible directory: String?, _ restarter: Restarter?) -> String? {
         if self.isHidden {
-            return "\(self.name) belongs to another user: run Quorate there as root, or as that user"
+            return "the etcd process \(self.pid) belongs to another user: run Quorate there as root, or as that user"
+        }
+        if let file = self.unreadFile {
+            return "\(file), the configuration file of the etcd process \(self.pid), is missing, unreadable or not valid "
+                + "YAML: restore it"
         }
         if let restarter { return restarter.obstacle(to: self.name) }
         guard directory != nil else { return Restarter.container(isPod: false).obstacle(to: self.name) }
-        if let file = self.unreadFile {
-            return
-                "\(file), the configuration file of \(self.name), could not be read as one setting per line: start "
-                + "the member with flags"
-        }
         if let log = self.settings["wal-dir"] {
             return "\(self.name) keeps its WAL separately, in \(log): replace the members one at a time instead, "
                 + "without --in-place"

@@ -166,34 +166,6 @@ struct TakeOverTests {
         }
     }
 
-    @Test("Settings are read as etcd reads them: flags, variables, a file")
-    func settings() {
-        let flags = FoundSettings.read(arguments: ["--name", "a", "-data-dir=/d", "--pre-vote", "--cors=*", "--debug"])
-        #expect(flags == ["name": "a", "data-dir": "/d", "pre-vote": "true", "cors": "*", "debug": "true"])
-        let variables = FoundSettings.read(environment: ["ETCD_DATA_DIR": "/d", "ETCD_NAME": "", "HOME": "/"])
-        #expect(variables == ["data-dir": "/d"])
-        let file = """
-            # of a member
-            name: 'a'   # its name
-            data-dir: /d
-            discovery:
-            log-outputs: [stderr, "/var/log/etcd"]
-            peer-transport-security:
-              cert-file: "/p.pem"
-              client-cert-auth: true
-              allowed-cn: peers
-            quota-backend-bytes: 0
-            """
-        #expect(
-            FoundSettings.read(file: Array(file.utf8)) == [
-                "name": "a", "data-dir": "/d", "log-outputs": "stderr,/var/log/etcd", "peer-cert-file": "/p.pem",
-                "peer-client-cert-auth": "true", "peer-cert-allowed-cn": "peers", "quota-backend-bytes": "0",
-            ])
-        for text in ["name: |\n  a\n", "- a\n", "{name: a}", "name: \"a\\n\"\n", "a:\n  b: c\n", "name\n"] {
-            #expect(FoundSettings.read(file: Array(text.utf8)) == nil, "\(text)")
-        }
-    }
-
     @Test("What would start a process again is known by its control group, and how it is turned off by its file")
     func units() throws {
         #expect(ServiceUnit(cgroups: "0::/user.slice/user-1000.slice/session-3.scope\n") == nil)

@@ -29,15 +29,10 @@ public struct MemberSettings: Sendable, Hashable {
         arguments: [String], environment: [String: String], read: (String) throws(DiskError) -> [UInt8]
     ) throws(MemberConfigurationError) {
         var reading = MemberReading()
-        reading.add(arguments: arguments)
-        let files = [reading.configurationFile, environment[MemberSetting.configurationFile.variable]]
-        if let file = files.lazy.compactMap({ $0 }).first(where: { !$0.isEmpty }) {
-            reading.begin(file: file)
+        if let file = reading.add(arguments: arguments, environment: environment) {
             do throws(DiskError) { reading.add(file: file, try read(file)) } catch {
                 reading.problems.append("\(file): \(error.reason)")
             }
-        } else {
-            reading.add(environment: environment)
         }
         reading.apply(to: &self.configuration)
         if reading.problems.isEmpty { self.checkTogether(&reading) }

@@ -18,6 +18,8 @@ struct MemberReading {
     /// Names of settings that make no difference.
     private var idle: [String] = []
     private var unknown: [String] = []
+    /// The values of flags that only some other version of etcd has.
+    private var unknownFlags: [String: String] = [:]
     private(set) var configurationFile: String?
     private(set) var isFile = false
 
@@ -37,7 +39,26 @@ struct MemberReading {
         return all
     }
 
+    /// See ``EtcdSettings/values``.
+    var values: [String: String] {
+        var values = self.unknownFlags
+        // A setting without a flag cannot be passed on. The one that restricts access must not go unnoticed.
+        for given in self.given where !given.setting.isOnlyInFile || given.setting.name == "client-cert-allowed-cn" {
+            values[given.setting.name] = given.setting.isBool ? boolean(given.text).map { String($0) } : given.text
+        }
+        return values.filter { !$0.value.isEmpty && $0.key != "etcd-version" }
+    }
+
     // MARK: Flags and variables
+
+    /// - Returns: The path of the configuration file, if one is given. It replaces flags and variables, and the caller adds it.
+    mutating func add(arguments: [String], environment: [String: String]) -> String? {
+        self.add(arguments: arguments)
+        let files = [self.configurationFile, environment[MemberSetting.configurationFile.variable]]
+        let file = files.compactMap { $0 }.first { !$0.isEmpty }
+        if let file { self.begin(file: file) } else { self.add(environment: environment) }
+        return file
+    }
 
     mutating func add(arguments: [String]) {
         var rest = arguments[...]
@@ -52,6 +73,8 @@ struct MemberReading {
             guard let setting = Self.flag(name) else {
                 let hint = Self.suggestion(name).map { "; did you mean --\($0)?" } ?? ""
                 self.problems.append("--\(name): there is no such flag\(hint)")
+                let next = rest.first.flatMap { $0.hasPrefix("-") ? nil : $0 }
+                self.unknownFlags[name] = parts.count == 2 ? String(parts[1]) : next ?? "true"
                 continue
             }
             var text = parts.count == 2 ? String(parts[1]) : nil
@@ -110,6 +133,7 @@ struct MemberReading {
             self.remarks.append("without effect beside the configuration file \(file): \(names)")
         }
         self.given = []
+        self.unknownFlags = [:]
         self.isFile = true
     }
 

@@ -246,7 +246,10 @@ struct MemberSetting: Sendable {
     }
 
     private static func ignored(_ names: String..., isBool: Bool = false) -> [MemberSetting] {
-        names.map { MemberSetting(name: $0, isBool: isBool, support: .ignored(why: "")) }
+        names.map { name in
+            let isDuration = !isBool && ["-interval", "-time", "-duration"].contains { name.hasSuffix($0) }
+            return MemberSetting(name: name, isBool: isBool, isDuration: isDuration, support: .ignored(why: ""))
+        }
     }
 
     /// What only some releases have, or only their files.
