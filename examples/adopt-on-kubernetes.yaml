@@ -19,6 +19,7 @@ spec:
     adopt:
       endpoints: ["https://etcd-0.etcd.shop.svc:2379"]         # one is enough to find the others
       clusterID: "cdf818194e3a8c32"                            # approves the adoption; without it, nothing changes
+      keepLastMember: true                                     # set it to false once clients have moved
       clientSecret: {name: etcd-client}                        # tls.crt, tls.key and ca.crt of a client
       authoritySecret: {name: etcd-ca}                         # tls.crt and tls.key of the CA, to sign for new members
       passwordSecret: {name: etcd-root, key: password}         # the root password

@@ -23,4 +23,5 @@ spec:
         certFile: /etc/etcd/pki/ca.crt
         keyFile: /etc/etcd/pki/ca.key
       passwordFile: ./etcd-root        # the current root password
+      keepLastMember: true             # keeps the member at the first endpoint; set it to false once clients have moved
       inPlace: false                   # true keeps the existing processes and data directories

@@ -26,6 +26,10 @@ public struct AdoptedMember: Sendable, Hashable {
     public var failure: String?
     /// False where nobody knows at which URL to ask it: then it may be as healthy as the others.
     public var isAsked = true
+    /// What it serves through the v2 API; nil if that was not checked.
+    package var v2Store: V2Store?
+    /// Whether its peer port accepts a certificate like those of new members; nil if that is not known.
+    package var acceptsNewPeers: Bool?
     /// Addresses that are connected to its client port; nil where nobody looked, or its machine does not tell.
     public var clients: [String]?
 
@@ -35,4 +39,15 @@ public struct AdoptedMember: Sendable, Hashable {
         self.status = status
         self.failure = failure
     }
+}
+
+/// The state of etcd's v2 keyspace, which is separate from the v3 keyspace, as a member's `/v2/keys` shows it.
+package enum V2Store: Sendable, Hashable {
+    /// The member does not serve the v2 API.
+    case disabled
+    case empty
+    /// It has keys, or requires a v2 user to list them.
+    case inUse
+    /// The request failed.
+    case unknown
 }

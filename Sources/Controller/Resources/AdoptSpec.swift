@@ -19,6 +19,8 @@ public struct AdoptSpec: Sendable, Hashable {
     public var passwordSecret: SecretKeySpec?
     /// Whether its processes and their data stay where they are.
     public var inPlace = false
+    /// Whether one old member stays in the cluster, for clients that do not have the new endpoints yet.
+    package var keepLastMember = false
 
     public init() {}
 }

@@ -106,6 +106,7 @@ struct Maker {
             \.self)
         adoption.clusterID = self.maybe { $0.pick(["1", "cdf818194e3a8c32"]) }
         adoption.inPlace = self.pick([true, false])
+        adoption.keepLastMember = self.pick([true, false])
         guard !isInPods else {
             adoption.clientSecret = self.maybe { SecretNameSpec(name: $0.label()) }
             adoption.authoritySecret = self.maybe { SecretNameSpec(name: $0.label()) }

@@ -22,6 +22,10 @@ extension AdoptSpec: Fielded {
         list.field(
             "inPlace", &self.inPlace, .bool,
             "Keep the existing processes and their data in place, instead of replacing the members.")
+        list.field(
+            "keepLastMember", &self.keepLastMember, .bool,
+            "Keep the old member at the first endpoint while clients move. Set it to false to finish the adoption.",
+            isOmitted: !self.keepLastMember)
         list.rule("endpoints", message: self.endpoints.isEmpty ? "give at least one client URL of the running cluster" : nil)
     }
 
