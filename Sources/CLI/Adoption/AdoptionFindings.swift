@@ -171,7 +171,14 @@ package struct AdoptionFinding: Sendable, Hashable {
 
     private static func settings(_ old: OldCluster, _ request: AdoptionRequest) -> [Self] {
         var found: [Self] = []
-        let dropped = AdoptedSettings(old).dropped.map { "--\($0)" }.joined(separator: ", ")
+        if old.hasV2Keys {
+            found.append(
+                .warning(
+                    "It has v2 keys. Backups do not contain them, and neither native members nor etcd 3.6 serve them.",
+                    "Move their clients to the v3 API before you restore or upgrade the cluster."))
+        }
+        let dropped = AdoptedSettings(old).dropped.filter { $0 != "enable-v2" || !old.hasV2Keys }
+            .map { "--\($0)" }.joined(separator: ", ")
         if !dropped.isEmpty {
             let who = request.isInPlace ? "Their future replacements" : "The new members"
             found.append(
@@ -183,7 +190,7 @@ package struct AdoptionFinding: Sendable, Hashable {
                 .warning(
                     "The flags of \(Self.names(unread)) cannot be read from here, and are not carried over.",
                     "Compare them with the spec, especially --max-request-bytes, --max-txn-ops and "
-                        + "--auto-compaction-retention.")
+                        + "--auto-compaction-retention. If they have --cipher-suites, it must include an ECDSA suite.")
             )
         }
         return found
@@ -232,6 +239,12 @@ package struct AdoptionFinding: Sendable, Hashable {
         // In place, URLs stay what they are.
         if request.isInPlace { return [] }
         var found: [Self] = []
+        if !request.keepsLastMember {
+            found.append(
+                .warning(
+                    "All old members are removed, possibly within seconds. Clients that know only their URLs are cut off.",
+                    "With --keep-last-member, one stays until you have moved the clients."))
+        }
         if !old.tenants.apiServers.isEmpty {
             found.append(
                 .warning(

@@ -24,6 +24,7 @@ package struct AdoptionRequest: Sendable, Hashable {
     package var authority: CertificateFiles?
     package var passwordFile: String?
     package var isInPlace = false
+    package var keepsLastMember = false
 
     package init(
         name: String, namespace: String = "default", place: Place? = nil, engine: EngineType? = nil,
@@ -65,6 +66,7 @@ package struct AdoptionRequest: Sendable, Hashable {
         spec.storage.quota = Self.quota(for: old, least: spec.storage.quota)
         let settings = AdoptedSettings(old)
         spec.options = settings.options
+        if old.hasV2Keys, spec.engine.type == .etcd { spec.options.extraArgs.append("--enable-v2=true") }
         spec.maintenance.compaction = settings.compaction
         // Members on several machines always have TLS.
         let isSecure = old.members.contains { ($0.entry.clientURLs + $0.entry.peerURLs).contains { $0.hasPrefix("https://") } }
@@ -79,7 +81,10 @@ package struct AdoptionRequest: Sendable, Hashable {
         }
         if old.hasUsers { spec.auth = self.passwordFile.map { AuthSpec(rootPasswordFile: $0) } }
         var adopt = AdoptSpec()
-        adopt.endpoints = old.members.compactMap(\.endpoint)
+        // The member at the first endpoint is the one that is kept.
+        let first = old.members.filter { $0.entry.id == old.firstMemberID }
+        adopt.endpoints = (first + old.members.filter { !first.contains($0) }).compactMap(\.endpoint)
+        adopt.keepLastMember = self.keepsLastMember
         adopt.clusterID = isApproved ? old.id : nil
         adopt.client = self.client
         adopt.authority = self.authority

@@ -2,7 +2,7 @@ internal import ClusterState
 package import Domain
 package import EtcdAPI
 internal import EtcdWire
-internal import Operator
+package import Operator
 internal import Platform
 package import Runtimes
 
@@ -14,6 +14,8 @@ package struct AdoptionSurvey: Sendable {
     package var metrics: @Sendable (String) async -> String? = { _ in nil }
     /// Members that run on this machine in nobody's care.
     package var processes: [FoundProcess] = []
+    /// Nil if the v2 API is not checked.
+    package var http: (any HTTPProbe)?
 
     package init(
         connector: any EtcdConnector, credentials: ClientCredentials? = nil,
@@ -26,6 +28,16 @@ package struct AdoptionSurvey: Sendable {
     }
 
     private static let timeout = Duration.seconds(5)
+
+    /// The client URLs of the unmanaged members on this host.
+    /// - Throws: `CommandError` if none is known.
+    package func localEndpoints() throws(CommandError) -> [String] {
+        // Without its settings, a process only seems to have etcd's default URL.
+        let known = self.processes.filter { $0.hasUnreadSettings != true || $0.settings["advertise-client-urls"] != nil }
+        guard known.isEmpty else { return known.flatMap(\.clientURLs) }
+        let cause = self.processes.compactMap(\.obstacle).first
+        throw CommandError(.failed, cause ?? "found no unmanaged etcd on this host: give its members with --endpoints")
+    }
 
     /// - Throws: `CommandError` where no endpoint answers, or they are of several clusters.
     package func look(at endpoints: [String]) async throws(CommandError) -> OldCluster {
@@ -51,6 +63,10 @@ package struct AdoptionSurvey: Sendable {
         if cluster.hasUsers, self.credentials?.user != nil { try await Self.requireRoot(connection) }
         cluster.quota = await self.quota(of: cluster.members)
         cluster.tenants = await Self.tenants(connection)
+        cluster.firstMemberID = first.header.memberID
+        for endpoint in cluster.members.compactMap(\.endpoint) where !cluster.hasV2Keys {
+            cluster.hasV2Keys = await self.http?.v2Store(at: endpoint, as: self.credentials) == .inUse
+        }
         return cluster
     }
 

@@ -13,6 +13,10 @@ package struct OldCluster: Sendable, Hashable {
     /// The greatest `--quota-backend-bytes` that a member tells of; nil where none does.
     var quota: Int64?
     var tenants = Tenants()
+    /// Whether a member serves keys through the v2 API.
+    var hasV2Keys = false
+    /// The ID of the member at the first given endpoint that responds.
+    var firstMemberID: UInt64?
 
     /// Hexadecimal, as etcdctl prints it.
     package var id: String { String(self.clusterID, radix: 16) }

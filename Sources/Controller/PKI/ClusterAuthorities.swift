@@ -309,7 +309,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
             shown = try await self.adoptionSecret(place.name, of: cluster, insteadOf: "client")
                 .credentials(namesAuthorities: !adopted.namesAuthority)
         } else if let authority = try await self.authority(of: adopted, for: cluster) {
-            shown = try self.credentials(by: authority)
+            shown = try self.credentials(by: authority, name: Self.controllerName)
         }
         if shown.authorities == nil {
             if let files = adopted.authority {
@@ -330,7 +330,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
     }
 
     /// The authority of an adopted cluster, from its files or its Secret; nil where the spec names none.
-    private func authority(of adopted: AdoptSpec, for cluster: EtcdCluster) async throws(ActionError) -> Authority? {
+    func authority(of adopted: AdoptSpec, for cluster: EtcdCluster) async throws(ActionError) -> Authority? {
         let (certificate, key, paths): (String, String, (String, String))
         if let files = adopted.authority {
             (certificate, key) = (try self.text(files.certFile), try self.text(files.keyFile))
@@ -348,13 +348,13 @@ package final class ClusterAuthorities: CertificateAuthorities {
     }
 
     /// What the controller shows members that know this authority alone. Kept: each new certificate takes new connections.
-    private func credentials(by authority: Authority) throws(ActionError) -> ClientCredentials {
+    func credentials(by authority: Authority, name: String, hosts: [String] = []) throws(ActionError) -> ClientCredentials {
         let now = self.clock.now()
-        let key = "adopted \(authority.facts.id)"
+        let key = "adopted \(authority.facts.id) \(name) \(hosts)"
         if let issued = self.issued.withLock({ $0[key] }), issued.renewAt > now { return issued.credentials }
         let ends = min(now + Self.controllerLifetime, authority.facts.ends)
         let certificate = try self.make { () throws(CertificateError) in
-            try authority.issue(.init(name: Self.controllerName, ends: ends), now: now)
+            try authority.issue(.init(name: name, hosts: hosts, ends: ends), now: now)
         }
         let credentials = ClientCredentials(certificate: certificate, key: certificate, authorities: authority.certificate)
         self.issued.withLock { $0[key] = Issued(credentials: credentials, renewAt: now + (ends - now) / 2) }

@@ -102,6 +102,6 @@ private let maintenanceRules: [Rule] = [
     // A member that is added is a better use of the disk's time.
     { $0.clearRemoved() },
     // Compaction frees the pages that defragmentation gives back.
-    { $0.isAdopting ? nil : $0.compact() },
+    { $0.isAdopting && !$0.isWaitingForClients ? nil : $0.compact() },
     { $0.isAdopting ? nil : $0.defragment() },
 ]

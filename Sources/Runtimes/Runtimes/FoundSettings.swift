@@ -1,3 +1,10 @@
+extension FoundProcess {
+    /// Its TLS configuration; nil if it has none.
+    package var security: MemberSecurity? {
+        MemberSecurity(settings: self.settings, clientURLs: self.clientURLs, peerURLs: self.peerURLs) { $0 }
+    }
+}
+
 extension MemberTuning {
     /// What an etcd with these settings runs with.
     init(settings: [String: String]) {

@@ -256,10 +256,12 @@ struct AdoptCommandTests {
     }
 
     /// Runs a command line on an etcd and a controller that has this cluster, or none.
-    private static func run(_ words: [String], _ etcd: OldEtcd = OldEtcd(), present: EtcdCluster? = nil) async throws -> Run {
+    private static func run(
+        _ words: [String], _ etcd: OldEtcd = OldEtcd(), present: EtcdCluster? = nil, blocked: String = ""
+    ) async throws -> Run {
         let texts = Mutex((out: "", notes: ""))
         var run = Run(status: .done, out: "", notes: "", requests: [])
-        let plan = #"{"steps":[],"blocked":[],"summary":"6 steps; the highest risk is LeaderChange."}"#
+        let plan = #"{"steps":[],"blocked":[\#(blocked)],"summary":"6 steps; the highest risk is LeaderChange."}"#
         try await FakeController.run { request in
             if request.path.hasSuffix("/plan") { return .ok(plan) }
             if request.method == .POST { return .ok(request.body) }
@@ -303,6 +305,43 @@ struct AdoptCommandTests {
         #expect(run.status == .done && run.out == "etcdcluster/orders created\n", "\(run.notes)")
         let stored = try EtcdCluster(json: try #require(run.requests.last).body)
         #expect(stored.spec.bootstrap?.adopt?.clusterID == "cdf818194e3a8c32" && stored.spec.replicas == 3)
+    }
+
+    @Test("--approve prints the warnings, and the preview suggests keeping a member")
+    func keepLastMember() async throws {
+        #expect(try await Self.run([]).notes.contains("--approve --keep-last-member"))
+        #expect(try await Self.run(["--approve"]).notes.contains("warning: All old members are removed"))
+        let run = try await Self.run(["--approve", "--keep-last-member"])
+        #expect(run.notes.contains("--finish") && !run.notes.contains("All old members"))
+        #expect(try EtcdCluster(json: try #require(run.requests.last).body).spec.bootstrap?.adopt?.keepLastMember == true)
+    }
+
+    @Test("What the controller would refuse is neither suggested nor stored", arguments: [[], ["--approve"]])
+    func blockedPlan(words: [String]) async throws {
+        let blocked = #"{"action":"Take over","reason":"a serves v2 keys","since":"2026-01-01T00:00:00Z","unblockedWhen":"x"}"#
+        let run = try await Self.run(words, blocked: blocked)
+        #expect(run.status == .unsafe && (run.out + run.notes).contains("v2 keys") && !run.notes.contains("--approve"))
+        #expect(run.requests.allSatisfy { $0.method == .GET || $0.path.hasSuffix("/plan") })
+    }
+
+    @Test("--finish refuses before the new members are complete, and while clients are connected")
+    func finish() throws {
+        var cluster = Samples.cluster()
+        func isAllowed(force: Bool = false) -> Bool { (try? AdoptionApproval.checkFinish(of: cluster, isForced: force)) != nil }
+        #expect(!isAllowed(force: true))
+        cluster.spec.bootstrap = BootstrapSpec()
+        cluster.spec.bootstrap?.adopt = AdoptSpec()
+        cluster.spec.bootstrap?.adopt?.keepLastMember = true
+        cluster.status.clusterID = "1"
+        cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
+        cluster.status.adoption?.members = [FormerMember(id: "a", name: "a", peerURLs: [])]
+        #expect(!isAllowed())
+        try #require(!cluster.status.conditions.isEmpty)
+        cluster.status.conditions[0].type = "Adopting"
+        cluster.status.conditions[0].reason = "WaitingForClients"
+        #expect(isAllowed())
+        cluster.status.adoption?.members[0].clients = ["10.0.0.9"]
+        #expect(!isAllowed() && isAllowed(force: true))
     }
 
     @Test("With something in the way --approve stores nothing")

@@ -11,7 +11,7 @@ import Testing
 @Suite("Running clusters are adopted")
 struct AdoptionTests {
     /// A cluster that is to take over one that runs.
-    private static func play(
+    static func play(
         _ old: Int, replicas: Int = 3, isApproved: Bool = true, _ change: (inout EtcdClusterSpec) -> Void = { _ in }
     ) -> Play {
         var play = Play(replicas: replicas) { spec in

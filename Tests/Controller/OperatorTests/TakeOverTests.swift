@@ -56,6 +56,34 @@ struct TakeOverTests {
         #expect(play.model.nodes.first { $0.place.name == restarts.last }.map { [$0.place.peerURL] } == leader)
     }
 
+    @Test("A process whose settings cannot be read is named as the cause")
+    func unreadable() {
+        var play = Self.play(1) { process in
+            process.clusterID = nil
+            process.hasUnreadSettings = true
+            process.obstacle = "it belongs to another user"
+        }
+        #expect(Planner.plan(play.input).adoptionBlockers.contains { $0.reason.hasSuffix("another user") })
+        for _ in 0..<10 { play.step() }
+        #expect(play.actions.isEmpty)
+    }
+
+    @Test("The plan for members with TLS restarts each of them, and is not blocked")
+    func planWithTLS() {
+        var play = Self.play(3) { process in
+            process.peerURLs = process.peerURLs.map { $0.replacing("http:", with: "https:") }
+            process.clientURLs = process.clientURLs.map { $0.replacing("http:", with: "https:") }
+            for name in ["cert-file", "key-file", "peer-cert-file", "peer-key-file"] { process.settings[name] = "/m.pem" }
+        }
+        play.model.changeForeign { agreement in
+            for index in agreement.entries.indices { agreement.entries[index].peerURLs[0].replace("http:", with: "https:") }
+        }
+        play.cluster.spec.tls = TLSSpec()
+        play.cluster.spec.bootstrap?.adopt?.authority = CertificateFiles(certFile: "/ca.crt", keyFile: "/ca.key", caFile: nil)
+        let plan = Planner.plan(play.input)
+        #expect(plan.blocked.isEmpty && plan.steps.count { $0.action.hasPrefix("Restart") } == 3, "\(plan)")
+    }
+
     @Test("The only member is not restarted, since its clients have no other")
     func only() {
         var play = Self.play(1)

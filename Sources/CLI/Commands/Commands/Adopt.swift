@@ -20,6 +20,9 @@ struct Adopt: ControllerCommand {
             time: a new member joins as a learner, catches up and is promoted, and an old one is removed, the leader last. The \
             old data is left in place.
 
+            With --keep-last-member, the old member at the first endpoint stays. Give the clients the new endpoints, then run \
+            `quorate adopt NAME --finish`.
+
             `quorate pause NAME` stops the adoption between two steps. Until the first old member is removed, `quorate delete \
             ec NAME` removes the new members again.
 
@@ -33,7 +36,8 @@ struct Adopt: ControllerCommand {
               quorate adopt orders --endpoints http://10.0.0.5:2379 --machines all
               quorate adopt orders --endpoints https://10.0.0.5:2379 --cacert ca.crt \\
                 --cert client.crt --key client.key --authority-key ca.key \\
-                --address 10.0.0.9 --approve
+                --address 10.0.0.9 --keep-last-member --approve
+              quorate adopt orders --finish
               quorate adopt orders --endpoints http://127.0.0.1:2379 --in-place
               quorate adopt orders --endpoints http://127.0.0.1:2379 -o yaml > orders.yaml
             """)
@@ -58,6 +62,15 @@ struct Adopt: ControllerCommand {
     @Flag(name: .long, help: "Keep the existing processes and their data in place.")
     var inPlace = false
 
+    @Flag(name: .long, help: "Keep the old member at the first endpoint until --finish, so that clients can move.")
+    var keepLastMember = false
+
+    @Flag(name: .long, help: "Remove the old member that was kept, unless clients are connected to it.")
+    var finish = false
+
+    @Flag(name: .long, help: "With --finish, remove it even if clients are connected.")
+    var force = false
+
     @Option(name: .shortAndLong, help: ArgumentHelp("Print only the spec.", valueName: "yaml"))
     var output: Form?
 
@@ -68,7 +81,13 @@ struct Adopt: ControllerCommand {
     var server: ServerOptions { self.controller.options }
 
     func validate() throws {
-        guard self.inPlace || !self.urls.isEmpty else {
+        guard [self.inPlace, self.keepLastMember, self.finish].count(where: \.self) < 2 else {
+            throw ValidationError("Give only one of --in-place, --keep-last-member and --finish.")
+        }
+        guard self.finish ? self.output == nil : !self.force else {
+            throw ValidationError(self.finish ? "--finish cannot be combined with -o." : "--force requires --finish.")
+        }
+        guard self.inPlace || self.finish || !self.urls.isEmpty else {
             throw ValidationError("Give the client URL of a member: --endpoints http://10.0.0.5:2379")
         }
         for url in self.urls where url.portOfURL == nil || !["http://", "https://"].contains(where: { url.hasPrefix($0) }) {
@@ -95,6 +114,7 @@ struct Adopt: ControllerCommand {
     }
 
     func run(in context: Context) async throws {
+        if self.finish { return try await self.finishAdoption(in: context) }
         let connector = GRPCConnector()
         do {
             try await self.run(in: context, try await self.survey(connector, in: context))
@@ -121,44 +141,55 @@ struct Adopt: ControllerCommand {
         place.wantsClients = true
         // Of processes that cannot be seen nothing is said.
         let processes = (try? await ProcessRuntime().found(for: place)) ?? []
-        return AdoptionSurvey(
+        var survey = AdoptionSurvey(
             connector: connector, credentials: shown,
             metrics: { await HTTPMetricsReader().metrics(at: $0, as: shown).map { String(decoding: $0, as: UTF8.self) } },
             processes: processes)
+        survey.http = HTTPMetricsReader()
+        return survey
+    }
+
+    private func finishAdoption(in context: Context) async throws {
+        try AdoptionApproval.checkFinish(of: try await context.client.get(EtcdCluster.self, self.name), isForced: self.force)
+        let patch = #"{"spec":{"bootstrap":{"adopt":{"keepLastMember":false}}}}"#
+        let cluster = try await context.client.patch(EtcdCluster.self, self.name, patch)
+        context.print("\(cluster.reference): the last old member will be removed")
     }
 
     // MARK: With what the survey sees
 
     func run(in context: Context, _ survey: AdoptionSurvey) async throws {
-        let urls = self.urls.isEmpty ? survey.processes.flatMap(\.clientURLs) : self.urls
-        guard !urls.isEmpty else {
-            throw CommandError(.failed, "found no unmanaged etcd on this host: give its members with --endpoints")
-        }
-        let old = try await survey.look(at: urls)
+        let old = try await survey.look(at: self.urls.isEmpty ? survey.localEndpoints() : self.urls)
         var request = try self.wish(in: context)
         request.place = request.place ?? AdoptionRequest.place(beside: old)
-        let cluster = request.cluster(for: old, isApproved: true)
+        var cluster = request.cluster(for: old, isApproved: true)
         if self.output == .yaml { return context.write(AdoptionView.spec(cluster)) }
         let present = try await self.present(old, in: context)
+        if let present {
+            cluster = present
+            request.keepsLastMember = self.keepLastMember || present.spec.bootstrap?.adopt?.keepLastMember == true
+            cluster.spec.bootstrap?.adopt?.clusterID = old.id
+            cluster.spec.bootstrap?.adopt?.keepLastMember = request.keepsLastMember
+        }
         let findings = AdoptionFinding.all(of: old, for: request)
-        let obstacles = findings.filter(\.isObstacle)
         guard self.approve else {
             context.print(AdoptionView.report(old, findings, style: context.terminal.style))
-            return try await self.propose(present ?? cluster, obstacles, in: context)
+            return try await self.propose(cluster, findings.filter(\.isObstacle), in: context)
         }
-        guard obstacles.isEmpty else {
-            let list = obstacles.map { "\n  \($0.text)\($0.remedy.isEmpty ? "" : "\n    \($0.remedy)")" }.joined()
-            throw CommandError(.unsafe, "nothing was changed, because of these problems:\(list)")
-        }
+        try AdoptionApproval.check(findings)
+        try AdoptionApproval.check(AdoptionApproval.blockers(in: try await context.client.plan(cluster)))
+        for finding in findings { context.note("warning: \(finding.text)\n  \(finding.remedy)\n") }
         if present == nil {
             let stored = try await context.client.create(cluster)
             context.print("\(stored.reference) created")
         } else {
             // Its owner wrote the spec, and the approval was all that it lacked.
-            let patch = #"{"spec":{"bootstrap":{"adopt":{"clusterID":"\#(old.id)"}}}}"#
+            let keep = self.keepLastMember ? #","keepLastMember":true"# : ""
+            let patch = #"{"spec":{"bootstrap":{"adopt":{"clusterID":"\#(old.id)"\#(keep)}}}}"#
             context.print("\(try await context.client.patch(EtcdCluster.self, self.name, patch).reference) approved")
         }
         context.note(Self.outlook(self.name))
+        if request.keepsLastMember { context.note("Once the clients have moved:    quorate adopt \(self.name) --finish\n") }
     }
 
     private func wish(in context: Context) throws(CommandError) -> AdoptionRequest {
@@ -166,6 +197,7 @@ struct Adopt: ControllerCommand {
         wish.place = self.place.place
         wish.engine = self.place.engine
         wish.isInPlace = self.inPlace
+        wish.keepsLastMember = self.keepLastMember
         wish.client = self.access.client
         wish.authority = self.access.authority
         wish.passwordFile = self.access.passwordFile.map { absolutePath($0) }
@@ -194,17 +226,18 @@ struct Adopt: ControllerCommand {
         let style = context.terminal.style
         context.print(["", style.paint("Matching spec", .bold)])
         context.print(AdoptionView.spec(cluster).split(separator: "\n").map { "  \($0)" })
-        guard obstacles.isEmpty else {
-            throw CommandError(.unsafe, "nothing was changed. Fix the problems above, then run the command again.")
-        }
+        let refusal = CommandError(.unsafe, "nothing was changed. Fix the problems above, then run the command again.")
+        guard obstacles.isEmpty else { throw refusal }
         context.print("")
         do {
             let plan = try await context.client.plan(cluster)
             context.print(PlanView.lines(plan, of: self.name, now: context.now, style: style))
+            guard AdoptionApproval.blockers(in: plan).isEmpty else { throw refusal }
         } catch let error as RefusedRequest {
             throw CommandError(.unsafe, "nothing was changed, and the controller would reject this spec: \(error.message)")
         }
-        throw CommandError.preview("Nothing was changed. To continue, run the same command with --approve.")
+        let flags = self.inPlace || self.keepLastMember ? "--approve" : "--approve --keep-last-member"
+        throw CommandError.preview("Nothing was changed. To continue, run the same command with \(flags).")
     }
 
     private static func outlook(_ name: String) -> String {

@@ -181,9 +181,10 @@ enum Controller {
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: HTTPMetricsReader())
-        let observer = LiveObserver(
+        var observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
+        observer.http = HTTPMetricsReader()
         return (executor.comparingData(), observer)
     }
 

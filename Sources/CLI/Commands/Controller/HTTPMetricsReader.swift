@@ -7,8 +7,8 @@ internal import NIOHTTP1
 internal import NIOSSL
 internal import Operator
 
-/// Reads `/metrics` of members over HTTP, as the credentials say where they speak TLS.
-struct HTTPMetricsReader: MetricsReader {
+/// Reads `/metrics` and other paths of members over HTTP, as the credentials say where they speak TLS.
+struct HTTPMetricsReader: MetricsReader, HTTPProbe {
     /// Members of etcd have 200 KiB.
     private static let longest = 8 << 20
 
@@ -16,16 +16,29 @@ struct HTTPMetricsReader: MetricsReader {
     private static let client = HTTPClient.make(retriesConnection: false, followsRedirects: false)
 
     func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]? {
-        var request = HTTPClientRequest(url: "\(endpoint)/metrics")
-        if let credentials, endpoint.hasPrefix("https:") {
+        guard case .response(200, let body) = await self.get("\(endpoint)/metrics", as: credentials), !Task.isCancelled
+        else { return nil }
+        return body
+    }
+
+    func get(_ url: String, as credentials: ClientCredentials?) async -> HTTPProbeResult {
+        var request = HTTPClientRequest(url: url)
+        if let credentials, url.hasPrefix("https:") {
             let configuration = try? TLSConfiguration.client(
                 certificate: credentials.certificate, key: credentials.key, authorities: credentials.authorities)
-            guard let configuration else { return nil }
+            guard let configuration else { return .failed }
             request.tlsConfiguration = configuration
         }
-        guard let response = try? await Self.client.execute(request, timeout: .seconds(5)), response.status == .ok,
-            let body = try? await response.body.collect(upTo: Self.longest), !Task.isCancelled
-        else { return nil }
-        return Array(buffer: body)
+        do {
+            let response = try await Self.client.execute(request, timeout: .seconds(5))
+            guard let body = try? await response.body.collect(upTo: Self.longest) else { return .timedOut }
+            return .response(status: Int(response.status.code), body: Array(buffer: body))
+        } catch let error as HTTPClientError where [.deadlineExceeded, .connectTimeout, .tlsHandshakeTimeout].contains(error) {
+            return .timedOut
+        } catch {
+            // NIOSSL exposes the alert only by its name.
+            let alerts = ["ALERT_BAD_CERTIFICATE", "ALERT_UNKNOWN_CA", "ALERT_CERTIFICATE_"]
+            return alerts.contains { "\(error)".contains($0) } ? .certificateRejected : .failed
+        }
     }
 }

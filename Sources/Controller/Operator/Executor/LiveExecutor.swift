@@ -89,6 +89,7 @@ extension LiveObserver {
         observed.userRefusal = await self.userRefusal(of: observed, leader)
         observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
         if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
+        if let adoption { await self.addCompatibility(adoption, of: cluster, &observed) }
         await self.addClients(places.cluster, &observed)
         await self.observeSnapshots(places, &observed)
         observed.archive = await self.archive(of: cluster, places, observed, beganAt)

@@ -33,7 +33,7 @@ final class MetricsPoller: Sendable {
         }
     }
 
-    private let reader: (any MetricsReader)?
+    let reader: (any MetricsReader)?
     private let clock: any WallClock
     /// By the cluster, and the member's name.
     private let seen = Mutex<[String: [String: Seen]]>([:])

@@ -161,7 +161,7 @@ extension LiveObserver {
     }
 
     /// Whether a URL means another machine to each who reads it.
-    private static func isLocal(_ url: String) -> Bool {
+    static func isLocal(_ url: String) -> Bool {
         ["localhost:", "127.", "[::1]:", "0.0.0.0:", "[::]:"].contains { url.address.hasPrefix($0) }
     }
 

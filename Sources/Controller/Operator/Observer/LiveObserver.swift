@@ -22,6 +22,8 @@ public struct LiveObserver: ClusterObserver {
     let clientScans: ClientScans?
     /// Nil if there is no disk to read WAL archives from.
     var archiveListings: ArchiveListings?
+    /// Nil if the members of an adopted cluster are not probed over HTTP.
+    package var http: (any HTTPProbe)?
 
     /// How long one member may take to answer.
     static let probeTimeout = LiveExecutor.probeTimeout
@@ -178,6 +180,7 @@ extension LiveExecutor {
             archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientScans: self.clientScans)
         observer.archiveListings = self.archiveListings
+        observer.http = self.metrics.reader as? any HTTPProbe
         return observer
     }
 }

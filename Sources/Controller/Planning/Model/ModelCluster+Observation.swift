@@ -24,6 +24,8 @@ extension ModelCluster {
             }
             self.nodes.append(node)
         }
+        let identified = self.nodes.compactMap(\.found)
+        self.unidentified = observed.found.filter { !identified.contains($0) }
         for process in observed.processes {
             var node = Node(place: process.place)
             node.pid = process.pid
@@ -32,6 +34,7 @@ extension ModelCluster {
             node.lastEngine = process.lastEngine
             node.engine = process.engine ?? node.engine
             node.security = process.security
+            node.isTakenOver = process.isTakenOver == true
             node.certificates = process.certificates
             let probe = observed.probes.first { $0.name == process.place.name }
             var response = probe?.status

@@ -170,6 +170,7 @@ extension ModelCluster {
         self.nodes[index].place.name = member
         self.nodes[index].isForeign = false
         self.nodes[index].found = nil
+        self.nodes[index].security = process.security
         self.nodes[index].isTakenOver = true
         self.nodes.sort { $0.place.name.naturallyPrecedes($1.place.name) }
     }

@@ -110,6 +110,8 @@ public struct ModelCluster: Sendable, Hashable {
     /// What is there of it, and which cluster each is of.
     public var removed: [RemovedData] = []
     var removedClusters: [String: UInt64] = [:]
+    /// Unmanaged etcd processes that match no member.
+    var unidentified: [FoundProcess] = []
     var madeAuthorities = 0
     var nextPort = 20_000
     var nextPid: Int32 = 1_000
@@ -171,7 +173,7 @@ public struct ModelCluster: Sendable, Hashable {
     /// Whether one node can reach another: over TLS it takes certificates that the other believes.
     private static func canCall(_ caller: Node, _ called: Node) -> Bool {
         // Others' certificates are not modelled.
-        if caller.isForeign || called.isForeign { return true }
+        if caller.isForeign || called.isForeign || caller.isTakenOver || called.isTakenOver { return true }
         guard let security = called.security, security.servesPeers else { return true }
         return caller.security?.peerFiles.isCompatible(with: security.peerFiles) ?? false
     }
@@ -269,7 +271,7 @@ public struct ModelCluster: Sendable, Hashable {
         observed.hosts = self.hosts
         let own = self.nodes.filter { !$0.isForeign }
         if cluster.spec.bootstrap?.adopt?.inPlace == true {
-            observed.found = self.nodes.filter { $0.isForeign && $0.pid != nil }.compactMap(\.found)
+            observed.found = self.nodes.filter { $0.isForeign && $0.pid != nil }.compactMap(\.found) + self.unidentified
         }
         observed.processes = own.map { node in
             var process = MemberProcess(

@@ -17,6 +17,9 @@ extension Conditions {
                 "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
                 "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
         }
+        if let kept = self.status.blocked.first(where: { $0.action == DecisionBuilder.finishAdoption }) {
+            return self.make("Adopting", .true, "WaitingForClients", "\(kept.reason). It continues when: \(kept.unblockedWhen)")
+        }
         guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
         return self.make(
             "Adopting", .true, "ReplacingMembers",

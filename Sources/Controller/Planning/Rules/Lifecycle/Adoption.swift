@@ -50,7 +50,7 @@ extension MemberView {
 
 extension ClusterView {
     /// Old members of a cluster that is being adopted, and voters of ours.
-    fileprivate var adopted: [MemberView] { self.listed.filter(\.isAdopted) }
+    var adopted: [MemberView] { self.listed.filter(\.isAdopted) }
     fileprivate var ownVoters: [MemberView] { self.voters.filter { !$0.isAdopted } }
 }
 
@@ -179,7 +179,7 @@ extension DecisionBuilder {
                 "the spec has tls, and "
                     + "bootstrap.adopt.\(self.runtime.usesSecrets ? "authoritySecret" : "authority") names the CA of its "
                     + "certificates"
-            ) : nil
+            ) : self.incompatibility(with: wanted, seen)
     }
 }
 
@@ -205,6 +205,7 @@ extension DecisionBuilder {
             guard self.allHealthy(toDo: "AddMember") else { return nil }
             return self.beginAddition(replacing: nil)
         }
+        if self.isWaitingForClients { return self.waitForClients() }
         let behind = self.view.voters.filter { $0.isHealthy && self.lag(of: $0) > 1_000 }.map(\.name)
         guard behind.isEmpty else {
             self.block(
@@ -212,7 +213,12 @@ extension DecisionBuilder {
                 isTransient: true)
             return nil
         }
-        let ranked = adopted.filter { !$0.isHealthy } + adopted.filter(\.isHealthy)
+        if let (reason, until) = self.v2Incompatibility(with: wanted) {
+            self.block(Self.takeOver, reason, until: until)
+            return nil
+        }
+        let removable = adopted.filter { $0.name != self.keptMember?.name }
+        let ranked = removable.filter { !$0.isHealthy } + removable.filter(\.isHealthy)
         guard let next = ranked.first(where: { $0.name != self.view.leader }) ?? ranked.first else { return nil }
         // A removal that cannot go on would keep a lost member of ours from being replaced.
         guard self.mayRemove(next) else { return nil }
@@ -259,7 +265,7 @@ extension DecisionBuilder {
 
     /// Whether a member whose removal has begun is to stay after all.
     func staysWhileAdopting(_ member: MemberView) -> Bool {
-        if member.isAdopted { return !self.replacesAdopted }
+        if member.isAdopted { return !self.replacesAdopted || member.isHealthy && member.name == self.keptMember?.name }
         return self.spec.bootstrap?.adopt != nil && self.view.ownVoters.count <= self.spec.replicas
     }
 

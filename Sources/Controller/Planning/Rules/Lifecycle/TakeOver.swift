@@ -23,6 +23,16 @@ extension DecisionBuilder {
             processes[names.removeFirst()] = process
         }
         guard missing.isEmpty else {
+            // A process whose settings cannot be read may be one of the missing members.
+            let unread = self.input.observed.found.filter { $0.hasUnreadSettings == true }
+                .compactMap { process in process.obstacle.map { Self.text($0, on: process.host) } }
+            guard unread.isEmpty else {
+                self.block(
+                    Self.takeOver,
+                    "the process of \(missing.joined(separator: ", ")) cannot be identified: \(unread.joined(separator: "; "))",
+                    until: "that is done")
+                return nil
+            }
             let place = self.spec.runtime.hosts == nil ? "this host" : "the joined hosts"
             self.block(
                 Self.takeOver, "no process of \(missing.joined(separator: ", ")) was found on \(place)",

@@ -1,0 +1,16 @@
+internal import Certificates
+package import ClusterState
+package import EtcdAPI
+internal import Operator
+package import Resources
+internal import Runtimes
+
+extension ClusterAuthorities: TrialCertificateIssuer {
+    package func trialPeerCredentials(
+        for cluster: EtcdCluster, hosts: [String]
+    ) async throws(ActionError) -> ClientCredentials? {
+        guard let adopted = ClusterPaths(cluster).adopted, let authority = try await self.authority(of: adopted, for: cluster)
+        else { return nil }
+        return try self.credentials(by: authority, name: MemberSecurity.peerName, hosts: hosts)
+    }
+}
