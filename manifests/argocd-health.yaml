@@ -1,4 +1,4 @@
-# Tells Argo CD when an EtcdCluster is healthy:
+# Tells Argo CD when an EtcdCluster or an EtcdRestore is healthy:
 #   kubectl -n argocd patch configmap argocd-cm --patch-file manifests/argocd-health.yaml
 data:
   resource.customizations.health.quorate.dev_EtcdCluster: |
@@ -14,3 +14,9 @@ data:
       if conditions[pair[1]] ~= nil then return {status = pair[2], message = conditions[pair[1]].message} end
     end
     return waiting
+  resource.customizations.health.quorate.dev_EtcdRestore: |
+    if obj.status == nil or obj.status.phase == nil then
+      return {status = "Progressing", message = "Waiting for the operator"}
+    end
+    local health = {Succeeded = "Healthy", Failed = "Degraded", AwaitingApproval = "Suspended"}
+    return {status = health[obj.status.phase] or "Progressing", message = obj.status.message}

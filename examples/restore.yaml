@@ -1,0 +1,18 @@
+# Restores the cluster `orders` in place. Nothing changes until you approve the plan:
+#
+#   kubectl apply -f examples/restore.yaml
+#   kubectl wait er/orders-restore --for=jsonpath='{.status.phase}'=AwaitingApproval --timeout 10m
+#   kubectl get er/orders-restore -o jsonpath='{.status.report.summary}'
+#   kubectl patch er/orders-restore --type merge -p '{"spec": {"approved": true}}'
+#   kubectl wait er/orders-restore --for=condition=Ready --timeout 30m
+apiVersion: quorate.dev/v1alpha1
+kind: EtcdRestore
+metadata:
+  name: orders-restore
+spec:
+  clusterRef: orders
+  approved: false
+  # The default is the latest point in the cluster's backup store. For point-in-time recovery, add one of:
+  # target: {revision: 41}
+  # target: {time: 2026-11-22T23:04:05Z}
+  # target: {beforeDelete: /orders/2}
