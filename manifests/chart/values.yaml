@@ -3,7 +3,7 @@ image:
   # The chart's appVersion when empty. Members run this image too, unless their spec names another.
   tag: ""
   pullPolicy: ""
-# Copied to the namespace of every cluster whose spec names none, where its users can read them.
+# Copied to the namespace of every cluster whose spec names none or an etcd image, where its users can read them.
 imagePullSecrets: []
 
 # One leads and the others stand by. They share backupVolume, so it must be ReadWriteMany or disabled to spread them over nodes.
@@ -16,6 +16,20 @@ priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}
+
+serviceAccount:
+  # Such as eks.amazonaws.com/role-arn, for IAM roles for service accounts (IRSA).
+  annotations: {}
+# These apply to the operator's pod. Members' pods are configured in each cluster's spec.
+podAnnotations: {}
+podLabels: {}
+# Flags of quorate run.
+extraArgs: []
+# As env, envFrom, volumes and volumeMounts of a pod.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
 # The namespaces to manage; all when empty. With only the release's own, the operator gets no cluster-wide rights.
 watchNamespaces: []
@@ -31,6 +45,7 @@ backupVolume:
   accessMode: ReadWriteOnce
 
 # The CRDs, and the roles that let view and edit use them. helm uninstall keeps the CRDs, and with them all clusters.
+# They are skipped if another release owns them.
 crds:
   install: true
 
@@ -49,3 +64,8 @@ networkPolicy:
   apiServerCIDRs: []
   # Namespaces in which the peer port is open only to members, and the agent's port only to the operator.
   memberNamespaces: []
+  # Who may reach the client port (2379) in those namespaces, besides members and the operator: items of a NetworkPolicy's
+  # `from`. When empty, every source may, even under a default-deny policy.
+  clients: []
+  # Who may reach the metrics port (7303) of members and the operator, in the same form. When empty, every source may.
+  metricsClients: []

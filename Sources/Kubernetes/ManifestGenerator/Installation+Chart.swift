@@ -33,6 +33,11 @@ extension Installation {
         "{{- with .Values.\(value) }}\n\(String(repeating: " ", count: indent))\(field): {{ toJson . }}\n{{- end }}\n"
     }
 
+    /// Appends a value's entries to the list or mapping that precedes it.
+    private static func appending(_ value: String, indent: Int) -> String {
+        "{{- with .Values.\(value) }}\n{{- toYaml . | nindent \(indent) }}\n{{- end }}\n"
+    }
+
     private static func each(_ value: String, flag: String) -> String {
         "{{- range .Values.\(value) }}\n        - {{ printf \"\(flag)=%s\" . | quote }}\n{{- end }}\n"
     }
@@ -43,7 +48,7 @@ extension Installation {
         let definitions = CustomResourceDefinitions.ofKubernetes.map {
             $0.document.replacing("\nmetadata:\n", with: "\nmetadata:\n\(self.keep)", maxReplacements: 1)
         }
-        return self.when(".Values.crds.install", self.joined(definitions + [self.viewRole, self.editRole]))
+        return self.when("include \"quorate.ownsCRDs\" .", self.joined(definitions + [self.viewRole, self.editRole]))
     }
 
     private static var chartOperator: String {
@@ -55,7 +60,7 @@ extension Installation {
             self.when(
                 self.isNamespaced, Workload.ownNamespaceOnly, otherwise: self.each("watchNamespaces", flag: "--watch-namespace")
             )
-            + self.each("allowedLocations", flag: "--allow-location")
+            + self.each("allowedLocations", flag: "--allow-location") + self.appending("extraArgs", indent: 8)
         // OpenShift assigns the user, and refuses any other.
         workload.user = self.when("not (.Capabilities.APIVersions.Has \"security.openshift.io/v1\")", Workload.user)
         workload.resources = "          {{- toYaml .Values.resources | nindent 10 }}\n"
@@ -67,10 +72,21 @@ extension Installation {
         workload.claimFields = self.optional("storageClassName", from: "backupVolume.storageClass", indent: 2)
         workload.podFields = ["imagePullSecrets", "priorityClassName", "nodeSelector", "tolerations", "affinity"]
             .map { self.optional($0, from: $0, indent: 6) }.joined()
-        workload.containerFields = self.optional("imagePullPolicy", from: "image.pullPolicy", indent: 8)
-        return self.joined([self.account(own)])
+        workload.containerFields =
+            self.optional("imagePullPolicy", from: "image.pullPolicy", indent: 8)
+            + self.optional("envFrom", from: "extraEnvFrom", indent: 8)
+        workload.podMetadata =
+            self.appending("podLabels", indent: 8) + self.optional("annotations", from: "podAnnotations", indent: 6)
+        workload.environment = self.appending("extraEnv", indent: 8)
+        workload.volumes = self.appending("extraVolumes", indent: 6)
+        workload.volumeMounts = self.appending("extraVolumeMounts", indent: 8)
+        let clusterRights = self.clusterRights(own, name: "{{ include \"quorate.clusterRole\" . }}")
+        // The values of an older release, which `helm upgrade --reuse-values` keeps, have no `serviceAccount`.
+        let annotations = self.when(
+            ".Values.serviceAccount", self.optional("annotations", from: "serviceAccount.annotations", indent: 2))
+        return self.joined([self.account(own) + annotations])
             + self.when(
-                self.isNamespaced, self.joined(self.namespaceRights(own)), otherwise: self.joined(self.clusterRights(own)))
+                self.isNamespaced, self.joined(self.namespaceRights(own)), otherwise: self.joined(clusterRights))
             + self.when(".Values.backupVolume.enabled", self.joined([workload.claim]))
             + self.joined([workload.service, workload.deployment])
     }

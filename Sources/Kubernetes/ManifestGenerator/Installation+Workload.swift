@@ -20,6 +20,12 @@ extension Installation {
         var claimFields = ""
         var podFields = ""
         var containerFields = ""
+        /// Follows the pod's labels.
+        var podMetadata = ""
+        /// Further items of these lists.
+        var environment = ""
+        var volumes = ""
+        var volumeMounts = ""
 
         var documents: [String] { [self.claim, self.service, self.deployment] }
 
@@ -74,6 +80,7 @@ extension Installation {
                 metadata:
                   labels:
                     app.kubernetes.io/name: quorate
+            \(self.podMetadata)\
                 spec:
                   serviceAccountName: quorate
                   securityContext:
@@ -96,7 +103,7 @@ extension Installation {
                     secret:
                       secretName: quorate-aws
                       optional: true
-
+            \(self.volumes)
             """
         }
 
@@ -110,11 +117,11 @@ extension Installation {
                         args:
                 \(all.map { "        - \($0)\n" }.joined())\(self.arguments)\(self.containerFields)\
                         resources:
-                \(self.resources)\(Self.fixedFields)
+                \(self.resources)\(Self.fixedEnvironment)\(self.environment)\(Self.fixedFields)\(self.volumeMounts)
                 """
         }
 
-        private static let fixedFields = """
+        private static let fixedEnvironment = """
                     env:
                     - name: HOME
                       value: /data
@@ -128,6 +135,10 @@ extension Installation {
                       valueFrom:
                         fieldRef:
                           fieldPath: metadata.namespace
+
+            """
+
+        private static let fixedFields = """
                     ports:
                     - name: console
                       containerPort: 7300

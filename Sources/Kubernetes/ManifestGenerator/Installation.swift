@@ -64,10 +64,10 @@ public enum Installation {
 
     // MARK: Rights
 
-    static func clusterRights(_ own: String) -> [String] {
+    static func clusterRights(_ own: String, name: String = "quorate") -> [String] {
         [
-            self.role("ClusterRole", "quorate", nil, self.workRules + self.lookRules),
-            self.binding("ClusterRoleBinding", to: "ClusterRole", "quorate", nil, account: own),
+            self.role("ClusterRole", name, nil, self.workRules + self.lookRules),
+            self.binding("ClusterRoleBinding", to: "ClusterRole", name, nil, account: own),
             self.role("Role", "quorate-own", own, self.ownRules),
             self.binding("RoleBinding", to: "Role", "quorate-own", own, account: own),
         ]

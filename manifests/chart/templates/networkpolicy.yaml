@@ -12,6 +12,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
   - ports: [{port: 7303}]
+    {{- with $.Values.networkPolicy.metricsClients }}
+    from: {{ toJson . }}
+    {{- end }}
   {{- with .Values.networkPolicy.apiServerCIDRs }}
   - ports: [{port: 7300}]
     from:
@@ -32,17 +35,24 @@ spec:
       app.kubernetes.io/managed-by: quorate
   policyTypes: [Ingress]
   ingress:
-  - ports: [{port: 2379}, {port: 7303}]
-  - ports: [{port: 2380}]
+  - ports: [{port: 2379}]
+    {{- with $.Values.networkPolicy.clients }}
+    from: {{ toJson . }}
+    {{- end }}
+  - ports: [{port: 7303}]
+    {{- with $.Values.networkPolicy.metricsClients }}
+    from: {{ toJson . }}
+    {{- end }}
+  - ports: [{port: 2379}, {port: 2380}]
     from:
     - podSelector:
         matchLabels:
           app.kubernetes.io/managed-by: quorate
-  - ports: [{port: 7302}]
+  - ports: [{port: 2379}, {port: 7302}]
     from:
     - namespaceSelector:
         matchLabels:
-          kubernetes.io/metadata.name: {{ $.Release.Namespace }}
+          kubernetes.io/metadata.name: {{ quote $.Release.Namespace }}
       podSelector:
         matchLabels:
           app.kubernetes.io/name: quorate

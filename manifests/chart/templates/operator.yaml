@@ -7,6 +7,11 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     app.kubernetes.io/name: quorate
+{{- if .Values.serviceAccount }}
+{{- with .Values.serviceAccount.annotations }}
+  annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
 {{- if eq (join "," .Values.watchNamespaces) .Release.Namespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -64,7 +69,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: quorate
+  name: {{ include "quorate.clusterRole" . }}
   labels:
     app.kubernetes.io/name: quorate
 rules:
@@ -102,13 +107,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: quorate
+  name: {{ include "quorate.clusterRole" . }}
   labels:
     app.kubernetes.io/name: quorate
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: quorate
+  name: {{ include "quorate.clusterRole" . }}
 subjects:
 - kind: ServiceAccount
   name: quorate
@@ -205,6 +210,12 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: quorate
+{{- with .Values.podLabels }}
+{{- toYaml . | nindent 8 }}
+{{- end }}
+{{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+{{- end }}
     spec:
       serviceAccountName: quorate
       securityContext:
@@ -252,8 +263,14 @@ spec:
 {{- range .Values.allowedLocations }}
         - {{ printf "--allow-location=%s" . | quote }}
 {{- end }}
+{{- with .Values.extraArgs }}
+{{- toYaml . | nindent 8 }}
+{{- end }}
 {{- with .Values.image.pullPolicy }}
         imagePullPolicy: {{ toJson . }}
+{{- end }}
+{{- with .Values.extraEnvFrom }}
+        envFrom: {{ toJson . }}
 {{- end }}
         resources:
           {{- toYaml .Values.resources | nindent 10 }}
@@ -270,6 +287,9 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+{{- with .Values.extraEnv }}
+{{- toYaml . | nindent 8 }}
+{{- end }}
         ports:
         - name: console
           containerPort: 7300
@@ -304,6 +324,9 @@ spec:
         - name: aws
           mountPath: /data/.aws
           readOnly: true
+{{- with .Values.extraVolumeMounts }}
+{{- toYaml . | nindent 8 }}
+{{- end }}
       volumes:
       # All state is in Kubernetes' API.
       - name: data
@@ -323,3 +346,6 @@ spec:
         secret:
           secretName: quorate-aws
           optional: true
+{{- with .Values.extraVolumes }}
+{{- toYaml . | nindent 6 }}
+{{- end }}

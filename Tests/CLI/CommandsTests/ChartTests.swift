@@ -1,0 +1,69 @@
+import TestSupport
+import Testing
+import YAML
+
+@Suite("The Helm chart's values", .enabled(if: Repository.tool("helm") != nil, "helm is not installed"))
+struct ChartTests {
+    private static let policy = ["networkPolicy.enabled=true", "networkPolicy.memberNamespaces={shop}"]
+    private static let client = "networkPolicy.clients[0].podSelector.matchLabels.app=web"
+
+    private func helm(_ values: [String], in namespace: String = "a") async throws -> Command.Output {
+        let settings = (["crds.install=false"] + values).flatMap { ["--set", $0] }
+        return try await Command.run(
+            try #require(Repository.tool("helm")),
+            ["template", "q", Repository.path("manifests/chart"), "-n", namespace] + settings)
+    }
+
+    private func render(_ values: [String], in namespace: String = "a") async throws -> [Node] {
+        let output = try await self.helm(values, in: namespace)
+        try #require(output.status == 0, "\(output.text)")
+        return Node.read(yaml: Array(output.text.utf8)).compactMap(\.root).filter { $0["kind"] != nil }
+    }
+
+    @Test func valuesReachThePod() async throws {
+        let objects = try await self.render([
+            "serviceAccount.annotations.role=r", "podAnnotations.a=b", "podLabels.c=d", "extraArgs={--image=q}",
+            "extraEnv[0].name=x", "extraEnvFrom[0].secretRef.name=x", "extraVolumes[0].name=x",
+            "extraVolumeMounts[0].name=x,extraVolumeMounts[0].mountPath=/x",
+        ])
+        #expect(objects.first { $0["kind"] == "ServiceAccount" }?["metadata"]?["annotations"]?["role"] == "r")
+        let pod = try #require(objects.first { $0["kind"] == "Deployment" }?["spec"]?["template"])
+        let container = try #require(pod["spec"]?["containers"]?[0])
+        #expect(pod["metadata"]?["annotations"]?["a"] == "b")
+        #expect(pod["metadata"]?["labels"]?["c"] == "d")
+        #expect(container["args"]?.sequence?.last == "--image=q")
+        #expect(container["envFrom"]?.sequence?.count == 1)
+        for list in [container["env"], container["volumeMounts"], pod["spec"]?["volumes"]] {
+            #expect(list?.sequence?.dropFirst().last?["name"] == "x")
+        }
+    }
+
+    @Test("With client selectors, no rule opens the client port to every source", arguments: [true, false])
+    func clientPort(hasClients: Bool) async throws {
+        let objects = try await self.render(Self.policy + (hasClients ? [Self.client] : []))
+        let rules = objects.flatMap { $0["spec"]?["ingress"]?.sequence ?? [] }.filter { rule in
+            (rule["ports"]?.sequence ?? []).contains { $0["port"]?.int == 2379 }
+        }
+        #expect(rules.count == 3, "clients, members and the operator")
+        #expect(rules.allSatisfy { $0["from"] != nil } == hasClients)
+    }
+
+    @Test func releasesShareNoObject() async throws {
+        var names: [[String?]] = []
+        for namespace in ["quorate-system", "view"] {
+            let values = ["watchNamespaces={\(namespace)-apps}", "crds.install=\(names.isEmpty)"]
+            for object in try await self.render(values, in: namespace) {
+                names.append(
+                    [object["kind"], object["metadata"]?["namespace"], object["metadata"]?["name"]].map { $0?.string })
+            }
+        }
+        #expect(Set(names).count == names.count)
+    }
+
+    /// Kubernetes would drop the field of the second, and the empty selector would admit every pod.
+    @Test(arguments: ["networkPolicy.enable=true", "networkPolicy.clients[0].podSelector.app=web"])
+    func mistakesAreRefused(value: String) async throws {
+        let output = try await self.helm([value])
+        #expect(output.status != 0 && output.text.contains("schema"))
+    }
+}

@@ -1,0 +1,23 @@
+{{/* The operator's ClusterRole and its binding. A namespace has at most one release, so its name makes this one unique. */}}
+{{- define "quorate.clusterRole" -}}
+quorate{{ if ne .Release.Namespace "quorate-system" }}-operator-{{ .Release.Namespace }}{{ end }}
+{{- end }}
+
+{{/* The release that owns an object, as NAMESPACE/NAME. Empty if there is no object, or Helm did not create it. */}}
+{{- define "quorate.owner" -}}
+{{- $annotations := dig "metadata" "annotations" dict . }}
+{{- with get $annotations "meta.helm.sh/release-name" }}{{ get $annotations "meta.helm.sh/release-namespace" }}/{{ . }}{{ end }}
+{{- end }}
+
+{{/* The other release that owns the CRDs which this one was asked to install; otherwise empty. */}}
+{{- define "quorate.otherCRDOwner" -}}
+{{- if .Values.crds.install }}
+{{- $owner := include "quorate.owner" (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "etcdclusters.quorate.dev") }}
+{{- if ne $owner (printf "%s/%s" .Release.Namespace .Release.Name) }}{{ $owner }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if this release installs the CRDs and their roles. */}}
+{{- define "quorate.ownsCRDs" -}}
+{{- if and .Values.crds.install (not (include "quorate.otherCRDOwner" .)) }}true{{ end }}
+{{- end }}
