@@ -27,7 +27,7 @@ spec:
     schedule: "*/30 * * * *"
   runtime:
     kubernetes:                      # every field is optional
-      image: registry.example.com/quorate:0.1.0    # default: the operator's; the Etcd engine needs etcd in it
+      image: registry.example.com/quorate:0.1.0    # default: the operator's; for the Etcd engine, an image with etcd
       imagePullPolicy: IfNotPresent
       imagePullSecrets: [{name: registry}]
       storage:

@@ -103,9 +103,12 @@ package final class OperatorDeployment: Sendable {
         disk: RealDisk
     ) -> Pods {
         let resolver = (try? disk.contents(of: "/etc/resolv.conf")) ?? []
+        let image = self.place.image ?? self.pod?.image
         var own = PodIdentity(
-            namespace: self.namespace, image: self.pod?.image ?? "quorate:\(Version.number)", watched: self.place.namespace,
+            namespace: self.namespace, image: image ?? "quorate:\(Version.number)", watched: self.place.namespace,
             scratch: "\(absolutePath(dataDirectory))/outgoing", resolver: String(decoding: resolver, as: UTF8.self))
+        own.isImageKnown = image != nil
+        own.pullPolicy = self.pod?.pullPolicy
         own.pullSecrets = self.pod?.pullSecrets ?? []
         own.mounts = self.pod?.mounts
         return Pods(
@@ -181,9 +184,17 @@ package final class OperatorDeployment: Sendable {
         return nil
     }
 
+    /// Whether a failure is normal just after an installation: the API server responds 429 or 503 while it fills a new
+    /// CRD's watch cache.
+    static func isStartupDelay(_ error: any Error, after elapsed: Duration) -> Bool {
+        guard let error = error as? KubernetesError, elapsed < .seconds(30) else { return false }
+        return [.tooMany, .unavailable].contains(error.code)
+    }
+
     /// Reads what Kubernetes has.
     /// - Returns: False where the term was over before.
     private func begin(_ term: Int64, _ state: KubernetesState) async -> Bool {
+        let start = self.clock.uptime()
         while !Task.isCancelled {
             do {
                 try await self.secret.keep(term: term)
@@ -192,7 +203,11 @@ package final class OperatorDeployment: Sendable {
                 return true
             } catch {
                 if Task.isCancelled { break }
-                self.log.error("the state cannot be read from Kubernetes: \(error)")
+                if Self.isStartupDelay(error, after: self.clock.uptime() - start) {
+                    self.log.info("waiting for Kubernetes: \(error)")
+                } else {
+                    self.log.error("the state cannot be read from Kubernetes: \(error)")
+                }
                 try? await self.clock.sleep(for: .seconds(2))
             }
         }

@@ -9,6 +9,7 @@ struct OperatorPod: Sendable, Hashable {
 
     var name: String
     var image: String?
+    var pullPolicy: String?
     var pullSecrets: [String]
     var mounts: Mounts
 
@@ -28,6 +29,7 @@ struct OperatorPod: Sendable, Hashable {
         }
         self.name = pod.name
         self.image = own?["image"]?.string
+        self.pullPolicy = own?["imagePullPolicy"]?.string
         self.pullSecrets = (pod["spec"]?["imagePullSecrets"]?.sequence ?? []).compactMap { $0["name"]?.string }
         self.mounts = Mounts(durability)
     }

@@ -12,10 +12,12 @@ package struct OperatorSettings: Sendable, Hashable {
     package var grants: [LocationPolicy.Grant] = []
     /// The namespaces that it manages, where it watches all; empty for all of them.
     package var selected: Set<String> = []
+    /// Quorate's image for members' pods; nil for that of the operator's own pod.
+    package var image: String?
 
     package init(
         kubeconfig: KubeconfigChoice, namespace: String? = nil, isReachable: Bool, keepsKeyFile: Bool,
-        grants: [LocationPolicy.Grant] = [], selected: Set<String> = []
+        grants: [LocationPolicy.Grant] = [], selected: Set<String> = [], image: String? = nil
     ) {
         self.kubeconfig = kubeconfig
         self.namespace = namespace
@@ -23,5 +25,6 @@ package struct OperatorSettings: Sendable, Hashable {
         self.keepsKeyFile = keepsKeyFile
         self.grants = grants
         self.selected = selected
+        self.image = image
     }
 }

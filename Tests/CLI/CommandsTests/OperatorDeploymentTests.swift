@@ -52,6 +52,14 @@ struct OperatorDeploymentTests {
         #expect(try found?.secretData("secrets.key") == disk.contents(of: "/data/secrets.key"))
     }
 
+    @Test("An API server that is still preparing new CRDs is no error, unless that lasts")
+    func startupDelay() {
+        let busy = KubernetesError(.tooMany, "storage is (re)initializing")
+        #expect(OperatorDeployment.isStartupDelay(busy, after: .seconds(2)))
+        #expect(!OperatorDeployment.isStartupDelay(busy, after: .seconds(31)))
+        #expect(!OperatorDeployment.isStartupDelay(KubernetesError(.forbidden, ""), after: .zero))
+    }
+
     @Test("The console's key is made once")
     func consoleKey() async throws {
         let first = try await OperatorAPIKey.ensure(self.client, namespace: "quorate-system")

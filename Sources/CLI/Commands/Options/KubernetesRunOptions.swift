@@ -38,6 +38,13 @@ struct KubernetesRunOptions: ParsableArguments {
         help: ArgumentHelp("With --kubernetes: manage only this namespace. Can be repeated.", valueName: "name"))
     var watchNamespace: [String] = []
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: Quorate's image for members' pods. The default is that of the operator's pod.",
+            valueName: "name"))
+    var image: String?
+
     var isGiven: Bool { self.kubernetes }
 
     /// - Parameters:
@@ -46,6 +53,9 @@ struct KubernetesRunOptions: ParsableArguments {
     func check(specs: [String], store: String?) throws(ValidationError) {
         if !self.watchNamespace.isEmpty, !self.kubernetes || self.namespace != nil {
             throw ValidationError("--watch-namespace needs --kubernetes, and cannot be combined with --namespace.")
+        }
+        if let image = self.image, image.isEmpty || !self.kubernetes {
+            throw ValidationError("--image takes the name of an image, and needs --kubernetes.")
         }
         if let wrong = self.allowLocation.first(where: { !self.kubernetes || LocationPolicy.Grant($0) == nil }) {
             throw ValidationError(
@@ -85,6 +95,6 @@ struct KubernetesRunOptions: ParsableArguments {
         return OperatorSettings(
             kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
             keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
-            selected: Set(self.watchNamespace))
+            selected: Set(self.watchNamespace), image: self.image)
     }
 }

@@ -6,8 +6,8 @@ extension KubernetesRuntimeSpec: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "image", &self.image, .image,
-            "The members' image. It must contain quorate, and etcd if engine.type is Etcd. The default is the "
-                + "operator's image."
+            "The members' image. It must have etcd on its PATH if engine.type is Etcd, and otherwise quorate. The default is "
+                + "the operator's image, which has no etcd."
         )
         list.field("imagePullPolicy", &self.imagePullPolicy, .choice, "Always, IfNotPresent or Never.")
         list.field("storage", &self.storage, .object, "Each member's PersistentVolumeClaim (PVC).")

@@ -46,6 +46,9 @@ package struct Pod: Sendable {
     package var reason: String? { self.node["status"]?["reason"]?.string }
     package var message: String? { self.node["status"]?["message"]?.string }
     package var conditions: [ObjectCondition] { ObjectCondition.all(of: self.node) }
+    package var initContainerStatuses: [ContainerStatus] {
+        (self.node["status"]?["initContainerStatuses"]?.sequence ?? []).map(ContainerStatus.init)
+    }
     package var containerStatuses: [ContainerStatus] {
         (self.node["status"]?["containerStatuses"]?.sequence ?? []).map(ContainerStatus.init)
     }

@@ -1,7 +1,7 @@
 internal import TestSupport
 
 /// What the processes of one pod see: the files of this machine, which they cannot change, those that are mounted for them,
-/// and the names of the cluster's pods.
+/// and the names of the cluster's pods. Whatever the image, `quorate` and etcd 3.5 with its tools are on the `PATH`.
 enum PodBox {
     /// Run by `ip netns exec`, which gives it mounts of its own. They go with its last process.
     ///
@@ -25,7 +25,7 @@ enum PodBox {
         mount --bind "$names" $root/etc/hosts
         mount --bind /dev/null $root/etc/resolv.conf
         mount -o remount,ro $root
-        exec chroot --userspec="$user" $root /usr/bin/env -i PATH=/:/usr/bin:/bin "$@"
+        exec chroot --userspec="$user" $root /usr/bin/env -i PATH=/:/etcd-bin:/usr/bin:/bin "$@"
         """
 
     /// The arguments of `ip` that run a program so.
@@ -37,7 +37,9 @@ enum PodBox {
     static func command(
         on machine: [String], names: String, user: String, mounts: [String: String], _ command: [String]
     ) -> [String] {
-        let all = mounts.merging(["/quorate": QuorateBinary.path]) { first, _ in first }
+        var programs = ["/quorate": QuorateBinary.path]
+        programs["/etcd-bin"] = (try? EtcdBinary.find(.v35))?.directory
+        let all = mounts.merging(programs) { first, _ in first }
         let pairs = all.sorted { $0.key < $1.key }.flatMap { [$0.value, $0.key] }
         return machine + ["/bin/sh", "-c", self.script, "pod", names, user] + pairs + ["--"] + command
     }

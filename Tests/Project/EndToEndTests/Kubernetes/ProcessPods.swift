@@ -92,14 +92,14 @@ final class ProcessPods: PodHost {
 
     func start(_ pod: Node) async -> PodState {
         do {
-            try self.begin(pod)
+            try await self.begin(pod)
             return .running(isReady: false)
         } catch {
             return .waiting("\(error)")
         }
     }
 
-    private func begin(_ pod: Node) throws {
+    private func begin(_ pod: Node) async throws {
         let uid = pod.text("metadata", "uid")
         let host = "\(pod.text("spec", "hostname")).\(pod.text("spec", "subdomain")).\(pod.text("metadata", "namespace")).svc"
         let begun = try self.state.withLock { state -> (FakeKubernetes, String)? in
@@ -112,22 +112,31 @@ final class ProcessPods: PodHost {
         guard let (server, machine) = begun, let container = pod["spec"]?["containers"]?[0] else {
             throw TestSupportError("no pods start any more")
         }
-        let security = pod["spec"]?["securityContext"]
-        let user = (id: uid_t(security?["runAsUser"]?.int ?? 0), group: gid_t(security?["fsGroup"]?.int ?? 0))
-        let environment = container.list("env").map { "\($0.text("name"))=\($0.text("value"))" }
-        let words = (container.list("command") + container.list("args")).compactMap(\.string)
-        let process = try ChildProcess(
-            "/usr/sbin/ip",
-            PodBox.command(
-                on: self.machines.command(on: machine), names: self.names, user: "\(user.id):\(user.group)",
-                mounts: try self.mounts(of: pod, container, server, user), environment + words),
-            output: "\(self.directory)/\(pod.text("metadata", "name")).log")
+        for initializer in pod["spec"]?.list("initContainers") ?? [] {
+            let process = try self.launch(initializer, of: pod, on: machine, server)
+            let status = try await poll(within: .seconds(120), "the init container exits") { process.status }
+            guard status == 0 else { throw TestSupportError("Init:Error \(initializer.text("name"))") }
+        }
+        let process = try self.launch(container, of: pod, on: machine, server)
         try self.state.withLock { state in
             guard state.server != nil else { throw TestSupportError("no pods start any more") }
             let care = Task { await self.care(for: pod, container, process, on: machine, server) }
             state.runs[uid] = Run(machine: machine, process: process, host: host, care: care)
         }
         try self.writeNames()
+    }
+
+    private func launch(_ container: Node, of pod: Node, on machine: String, _ server: FakeKubernetes) throws -> ChildProcess {
+        let security = pod["spec"]?["securityContext"]
+        let user = (id: uid_t(security?["runAsUser"]?.int ?? 0), group: gid_t(security?["fsGroup"]?.int ?? 0))
+        let environment = container.list("env").map { "\($0.text("name"))=\($0.text("value"))" }
+        let words = (container.list("command") + container.list("args")).compactMap(\.string)
+        return try ChildProcess(
+            "/usr/sbin/ip",
+            PodBox.command(
+                on: self.machines.command(on: machine), names: self.names, user: "\(user.id):\(user.group)",
+                mounts: try self.mounts(of: pod, container, server, user), environment + words),
+            output: "\(self.directory)/\(pod.text("metadata", "name")).log")
     }
 
     /// Directories of this machine, by where the container has them.
@@ -145,6 +154,10 @@ final class ProcessPods: PodHost {
                 path = "\(self.directory)/claims/\(name)-\(claim.text("metadata", "uid"))"
                 try Files.makeDirectory(path)
                 guard unsafe chown(path, user.id, user.group) == 0 else { throw TestSupportError("\(path): errno \(errno)") }
+            } else if volume?["emptyDir"] != nil {
+                path = "\(self.directory)/empty/\(pod.text("metadata", "uid"))/\(mount.text("name"))"
+                try Files.makeDirectory(path)
+                guard unsafe chmod(path, 0o777) == 0 else { throw TestSupportError("\(path): errno \(errno)") }
             } else if let name = volume?["secret"]?["secretName"]?.string,
                 let secret = server.object(.secret, namespace, name)
             {
