@@ -121,8 +121,20 @@ extension EngineChoice {
 
 extension ProcessRuntime {
     public func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {
+        _ = try self.allPlaces(of: cluster)
+        let engine: EngineProgram
+        do throws(RuntimeError) { engine = try await self.engine(for: cluster.engine) } catch {
+            // A pod gets the program only with its next image, after its member was stopped.
+            guard self.settings.listenAddresses != nil else { throw error }
+            let expected = EngineProgram(type: cluster.engine.type, path: "", version: cluster.engine.version)
+            try await self.checkData(of: cluster, for: expected)
+            throw error
+        }
+        try await self.checkData(of: cluster, for: engine)
+    }
+
+    private func checkData(of cluster: RuntimeConfiguration, for engine: EngineProgram) async throws(RuntimeError) {
         let places = try self.allPlaces(of: cluster)
-        let engine = try await self.engine(for: cluster.engine)
         guard engine.type == .etcd, engine.isAtLeast(3, 6) else { return }
         for (directory, record) in places where record.ran && record.engineVersion != engine.version {
             if case .foreign = try self.claim(of: cluster, on: record, in: directory) { continue }

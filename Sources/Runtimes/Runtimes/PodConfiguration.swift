@@ -5,8 +5,10 @@ extension RuntimeConfiguration {
 
 /// The settings of a cluster's pods, from `spec.runtime.kubernetes`.
 public struct PodConfiguration: Sendable, Hashable, Codable {
-    /// Has `quorate`, and etcd where that is the engine.
+    /// Has the program of the spec's engine. Empty for the operator's image.
     public var image: String
+    /// The spec's engine, while a member is started with another one that `image` may lack. Otherwise nil.
+    package var imageEngine: EngineChoice?
     /// `Always`, `IfNotPresent` or `Never`; nil for Kubernetes' own default.
     public var agentImagePullPolicy: String?
     /// Bytes of each member's claim.

@@ -326,6 +326,7 @@ extension RuntimeConfiguration {
     fileprivate func running(_ engine: EngineChoice) -> RuntimeConfiguration {
         var place = self
         place.engine = engine
+        if engine != self.engine { place.pods?.imageEngine = self.engine }
         return place
     }
 }
