@@ -2,6 +2,7 @@ import Domain
 import EtcdAPI
 import EtcdWire
 import Resources
+import Runtimes
 import Testing
 
 @testable import ClusterState
@@ -77,7 +78,7 @@ struct AdoptionCompatibilityTests {
             spec.bootstrap?.adopt?.keepLastMember = true
         }
         #expect(Planner.plan(play.input).adoptionBlockers.isEmpty)
-        #expect(play.run(until: self.isWaiting))
+        #expect(play.run { self.isWaiting($0) })
         for _ in 0..<30 { play.step() }
         #expect(play.voters.count == replicas + 1 && play.voters.contains { $0.name == "etcd-\(old)" })
         play.cluster.spec.bootstrap?.adopt?.keepLastMember = false
@@ -90,7 +91,7 @@ struct AdoptionCompatibilityTests {
     @Test("Members that fail while one is kept are removed", arguments: ["orders-1", "etcd-1"])
     func failure(member: String) {
         var play = AdoptionTests.play(3) { $0.bootstrap?.adopt?.keepLastMember = true }
-        #expect(play.run(until: self.isWaiting))
+        #expect(play.run { self.isWaiting($0) })
         let id = play.model[memberNamed: member]?.memberID
         play.model.change(member) { ($0.pid, $0.data) = (nil, .empty) }
         play.model.converge()

@@ -9,9 +9,8 @@ extension ManifestFiles {
     func checkingNativeFlags(assumesNew: Bool = false) -> ManifestFiles {
         var read = self
         for document in self.documents {
-            guard let spec = (document.resource?.object as? EtcdCluster)?.spec, !spec.options.extraArgs.isEmpty else {
-                continue
-            }
+            guard case .cluster(let cluster)? = document.resource, !cluster.spec.options.extraArgs.isEmpty else { continue }
+            let spec = cluster.spec
             var engine = spec.engine
             engine.complete(from: nil)
             guard engine.kind == .native else { continue }
