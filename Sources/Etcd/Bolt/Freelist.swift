@@ -4,16 +4,17 @@ struct Freelist: Sendable {
     private var words: [UInt64] = []
     /// Free pages.
     private(set) var count = 0
-    /// No page before this is free.
-    private var lowest = 0
-    /// No run of this many pages is there, as far as is known.
-    private var unavailable = Int.max
+    /// For each block of pages, an upper bound on the length of the free runs that start in it; ``blockPages`` means no bound.
+    /// Compaction leaves gaps all over the file that are too small for most values. Allocation skips them a block at a time.
+    private var longestRuns: [Int] = []
+    private static let blockPages = 1024
 
     /// - Parameter pages: Rising.
     init(pages: [UInt64]) {
         self.words = Array(repeating: 0, count: pages.last.map { Int($0 / 64) + 1 } ?? 0)
         for page in pages { self.words[Int(page / 64)] |= 1 << (page % 64) }
         self.count = pages.count
+        self.addBlocks()
     }
 
     /// All pages from 2 on that are not used.
@@ -27,6 +28,7 @@ struct Freelist: Sendable {
         }
         if !self.words.isEmpty { self.words[0] &= ~0b11 }
         self.count = self.words.reduce(0) { $0 + $1.nonzeroBitCount }
+        self.addBlocks()
     }
 
     func contains(_ page: UInt64) -> Bool {
@@ -37,36 +39,56 @@ struct Freelist: Sendable {
     /// Adds pages; such as are there already stay so.
     mutating func insert(_ run: PageRun) {
         let end = Int((run.end + 63) / 64)
-        if self.words.count < end { self.words += repeatElement(0, count: end - self.words.count) }
+        if self.words.count < end {
+            self.words += repeatElement(0, count: end - self.words.count)
+            self.addBlocks()
+        }
         for page in run.pages where !self.contains(page) {
             self.words[Int(page / 64)] |= 1 << (page % 64)
             self.count += 1
         }
-        self.lowest = min(self.lowest, Int(run.start))
-        self.unavailable = .max
+        // The pages may lengthen a run that starts in the previous block. One that starts earlier has no bound already.
+        let first = max(0, Int(run.start) / Self.blockPages - 1)
+        for block in first..<(Int(run.end) + Self.blockPages - 1) / Self.blockPages {
+            self.longestRuns[block] = Self.blockPages
+        }
     }
 
     /// Takes the first run of that many pages.
     mutating func allocate(_ count: Int) -> UInt64? {
-        guard count <= self.count, count < self.unavailable else { return nil }
-        var start = self.next(from: self.lowest, free: true)
-        self.lowest = start
-        while start < self.words.count * 64 {
-            let end = self.next(from: start, free: false, limit: start + count)
-            if end - start >= count {
-                for page in start..<(start + count) { self.words[page / 64] &= ~(1 << UInt64(page % 64)) }
-                self.count -= count
-                if start == self.lowest { self.lowest += count }
-                return UInt64(start)
-            }
-            start = self.next(from: end, free: true)
+        guard count <= self.count else { return nil }
+        for block in self.longestRuns.indices where self.longestRuns[block] >= min(count, Self.blockPages) {
+            guard let start = self.findRun(of: count, startingIn: block) else { continue }
+            for page in start..<(start + count) { self.words[page / 64] &= ~(1 << UInt64(page % 64)) }
+            self.count -= count
+            return UInt64(start)
         }
-        self.unavailable = count
         return nil
     }
 
+    /// The first page of a block's first run of `count` pages. If there is none, records the block's longest run.
+    private mutating func findRun(of count: Int, startingIn block: Int) -> Int? {
+        let limit = min((block + 1) * Self.blockPages, self.words.count * 64)
+        var longest = 0
+        var start = self.next(from: block * Self.blockPages, free: true, limit: limit)
+        while start < limit {
+            let end = self.next(from: start, free: false, limit: start + count)
+            if end - start >= count { return start }
+            longest = max(longest, end - start)
+            start = self.next(from: end, free: true, limit: limit)
+        }
+        self.longestRuns[block] = min(longest, Self.blockPages)
+        return nil
+    }
+
+    /// Extends ``longestRuns`` to all pages of the bitmap.
+    private mutating func addBlocks() {
+        let blocks = (self.words.count * 64 + Self.blockPages - 1) / Self.blockPages
+        self.longestRuns += repeatElement(Self.blockPages, count: blocks - self.longestRuns.count)
+    }
+
     /// The first page from `page` on that is free, or that is not; `limit`, or the end, where there is none.
-    private func next(from page: Int, free: Bool, limit: Int = .max) -> Int {
+    private func next(from page: Int, free: Bool, limit: Int) -> Int {
         let limit = min(limit, self.words.count * 64)
         var page = page
         while page < limit {

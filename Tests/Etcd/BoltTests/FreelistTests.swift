@@ -24,6 +24,34 @@ import Testing
         }
     }
 
+    @Test("Allocation finds the first run in a fragmented file of many blocks", arguments: 1...5 as ClosedRange<UInt64>)
+    func manyBlocks(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        var isFree = (0..<9000).map { (2..<4000).contains($0) && random.chance(0.3) }
+        var list = Freelist(pages: isFree.indices.filter { isFree[$0] }.map { UInt64($0) })
+        for step in 0..<300 {
+            let count = Int.random(in: random.chance(0.9) ? 1...40 : 900...2500, using: &random)
+            if random.chance(0.4) {
+                let start = 1024 * Int.random(in: 1...6, using: &random) + Int.random(in: -30...30, using: &random)
+                list.insert(PageRun(start: UInt64(start), count: count))
+                for page in start..<start + count { isFree[page] = true }
+                continue
+            }
+            let first = isFree.split(separator: false).first { $0.count >= count }?.startIndex
+            #expect(list.allocate(count) == first.map { UInt64($0) }, "seed \(seed), step \(step)")
+            if let first { for page in first..<first + count { isFree[page] = false } }
+        }
+    }
+
+    @Test("A run that was too short is found once it grows in a later block", arguments: [24, 1048, 2072])
+    func growingRun(length: Int) {
+        let end = UInt64(1000 + length)
+        var list = Freelist(pages: [2] + Array(1000..<end))
+        #expect(list.allocate(length + 1) == nil)
+        list.insert(PageRun(start: end, count: 1))
+        #expect(list.allocate(length + 1) == 1000)
+    }
+
     @Test(arguments: [3, 64, 65, 127, 128, 129, 1000] as [UInt64]) func whatIsNotUsedIsFree(highWaterMark: UInt64) {
         var used = [UInt64](repeating: 0, count: Int(highWaterMark / 64) + 1)
         let inUse = stride(from: UInt64(2), to: highWaterMark, by: 3)
