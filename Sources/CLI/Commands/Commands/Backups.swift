@@ -49,9 +49,15 @@ struct BackupsCommand: ControllerCommand {
     func run(in context: Context) async throws {
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
         let report = try await context.client.backups(of: self.name)
+        // `print` adds the caller's options to the commands in a text. A document needs them in its values.
+        var adapted = report
+        adapted.newestCommand = report.newestCommand.map(context.caller.adapt)
+        for index in report.stretches.indices {
+            adapted.stretches[index].command = context.caller.adapt(report.stretches[index].command)
+        }
         switch self.output {
-        case .json: context.write(String(decoding: report.document.json(isPretty: true), as: UTF8.self))
-        case .yaml: context.write(report.yaml())
+        case .json: context.write(String(decoding: adapted.document.json(isPretty: true), as: UTF8.self))
+        case .yaml: context.write(adapted.yaml())
         case nil: context.print(BackupsView.lines(report, of: self.name, style: context.terminal.style))
         }
     }
