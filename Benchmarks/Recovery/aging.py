@@ -1,5 +1,6 @@
 """Rewrites a young backup store as if its entries had arrived over a week. The formats are those of docs/formats.md."""
 
+import argparse
 import concurrent.futures
 import dataclasses
 import hashlib
@@ -159,3 +160,22 @@ class AgedStore:
             (self.path / f"{name}.snapshot").write_bytes(data)
             (self.path / f"{name}.manifest.json").write_bytes(text)
             previous = {"previous": sha256(text), "previousName": name}
+
+
+def main() -> None:
+    """The acceptance tests age their stores with this."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("store", type=Path)
+    parser.add_argument("--wal", type=Path, required=True, help="the WAL directory of the cluster's only member")
+    parser.add_argument("--owner", required=True, help="NAMESPACE/NAME/UID of the cluster")
+    parser.add_argument("--recipient", help="the age public key of an encrypted store")
+    parser.add_argument("--originals", type=int, required=True, help="how many of the newest snapshots to copy")
+    parser.add_argument("--snapshots", type=int, required=True, help="how many snapshots the store has afterwards")
+    options = parser.parse_args()
+    store = AgedStore(options.store, options.owner, options.recipient)
+    store.rewrite_archive(options.wal)
+    store.repeat_snapshots(options.originals, options.snapshots)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,115 @@
+internal import EtcdAPI
+internal import EtcdWire
+internal import Platform
+internal import Resources
+internal import TestSupport
+internal import Testing
+
+// The steps of routine operation. None may lose a write.
+extension Story {
+    func scale(to replicas: Int) async throws {
+        self.replicas = replicas
+        try await self.apply()
+    }
+
+    func loseMember() async throws {
+        let status = try await self.waitUntilReady().status
+        let leader = try #require(status.members.first { $0.name == status.leader })
+        try await self.deployment.destroy([leader])
+        let after = try await self.wait(until: "\(leader.name) is replaced") { cluster in
+            cluster.isSettled(self.replicas) && cluster.memberNames[leader.id] == nil
+        }
+        try #require(after.status.clusterID == status.clusterID)
+    }
+
+    func snapshot() async throws {
+        let write = try await self.clients.nextWrite()
+        let output = try await self.quorate("snapshot", Workspace.cluster, "--wait")
+        let newest = try #require(try await self.backups().snapshots.last)
+        try #require(output.contains(newest.uri) && newest.revision >= write.revision)
+    }
+
+    func compactAndDefragment() async throws {
+        let key = Array("\(StoryClients.prefix)large".utf8)
+        let connection = self.clients.connection()
+        for _ in 0..<4 { _ = try await connection.put(PutRequest(key: key, value: Array(repeating: 7, count: 256 << 10))) }
+        let revision = try await connection.deleteRange(DeleteRangeRequest(key: key)).header.revision
+        let before = try await self.wait(until: "the databases have grown") {
+            $0.status.members.allSatisfy { $0.dbSize > 1 << 20 }
+        }
+
+        self.maintenance = """
+            {compaction: {mode: Periodic, retention: 1s}, defragmentation: {minFragmentation: 10%, minReclaim: 768Ki}}
+            """
+        try await self.apply()
+        let size = before.status.members.map(\.dbSize).min() ?? 0
+        try await self.wait(until: "every member is compacted and defragmented") { cluster in
+            let maintenance = cluster.status.maintenance
+            return maintenance.lastCompactedRevision >= revision
+                && cluster.status.members.allSatisfy { maintenance.lastDefragmentation[$0.name] != nil && $0.dbSize < size }
+        }
+        self.maintenance = "{}"
+        try await self.apply()
+        try await self.wait(until: "maintenance is off") { $0.spec.maintenance == before.spec.maintenance }
+        let error = try await #require(throws: EtcdError.self) { try await self.clients.list(at: revision - 1) }
+        try #require(error.code == .outOfRange)
+    }
+
+    /// A rolling restart, with another image where the deployment has one.
+    func restartMembers() async throws {
+        let before = try await self.waitUntilReady()
+        if self.deployment.switchImage() {
+            try await self.apply()
+        } else {
+            try await self.quorate("restart", Workspace.cluster)
+        }
+        let term = before.status.members.map(\.raftTerm).max() ?? 0
+        let after = try await self.wait(until: "all members have restarted") { cluster in
+            cluster.isSettled(self.replicas) && cluster.status.members.allSatisfy { $0.raftTerm > term }
+                && cluster.condition("AllMembersUpdated")?.status == .true && cluster.condition("Restarting")?.status != .true
+        }
+        try #require(after.memberNames == before.memberNames)
+    }
+
+    func restartController() async throws {
+        let before = try await self.waitUntilReady()
+        let gaps = try await self.backups().gaps
+        try await self.deployment.killController()
+        for _ in 0..<10 { try await self.clients.nextWrite() }
+        let write = try await self.clients.nextWrite()
+        try await self.deployment.startController()
+        try await self.waitForController()
+        let report = try await self.waitUntilBackedUp(write.acknowledgedAt).report
+        try #require(report.gaps == gaps)
+        try #require(try await self.rehearse("--to-revision", "\(write.revision)") == write.revision)
+        try #require(try await self.waitUntilReady().pids == before.pids)
+    }
+
+    func drill() async throws {
+        // A busy machine meets these objectives too.
+        let manifest = """
+            apiVersion: quorate.dev/v1alpha1
+            kind: EtcdDrill
+            metadata: {name: weekly}
+            spec:
+              clusterRef: \(Workspace.cluster)
+              steps: [leader-loss]
+              load: {writes: 10, reads: 10, clients: 2}
+              objectives: {unavailable: 2m, recovery: 2m}
+            """
+        try Files.write(manifest, to: "\(self.workspace.home)/drill.yaml")
+        let (before, snapshots) = (try await self.waitUntilReady(), try await self.backups().snapshots.map(\.uri))
+        try await self.quorate("drill", "-f", "drill.yaml", "--runtime", "cluster")
+        try #require(try await self.quorate("get", "ec", "-o", "name").split(separator: "\n").count == 1)
+        try #require(try await self.waitUntilReady().pids == before.pids)
+        try #require(try await self.backups().snapshots.map(\.uri) == snapshots)
+    }
+
+    func shortenRetention() async throws {
+        try await self.readStore(["verify"])
+        self.keepLast = 1
+        try await self.apply()
+        try await self.snapshot()
+        try await poll(every: .seconds(1), "one snapshot is left") { try await self.backups().snapshots.count == 1 ? () : nil }
+    }
+}

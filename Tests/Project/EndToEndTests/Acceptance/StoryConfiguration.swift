@@ -1,0 +1,32 @@
+/// The setting in which the acceptance story runs.
+struct StoryConfiguration: Sendable, CustomStringConvertible {
+    enum Runtime: String, CaseIterable {
+        case processes, hosts, pods
+    }
+
+    /// Without any, members are native, and the store is a fresh directory in plaintext.
+    enum Option: String, CaseIterable {
+        case etcd, bucket, encrypted
+        /// TLS and authentication. Hosts have TLS without it too, because they require it.
+        case users
+        case aged
+    }
+
+    var runtime: Runtime
+    var options: [Option]
+
+    /// Every pair of choices is in one of these. CI runs the first two.
+    static let all: [Self] = [
+        Self(runtime: .processes, options: [.bucket, .encrypted, .users, .aged]),
+        Self(runtime: .pods, options: [.etcd, .encrypted, .users]),
+        Self(runtime: .processes, options: [.etcd]),
+        Self(runtime: .pods, options: [.bucket, .aged]),
+        Self(runtime: .hosts, options: []),
+        Self(runtime: .hosts, options: [.etcd, .users, .aged]),
+        Self(runtime: .hosts, options: [.etcd, .bucket, .encrypted]),
+    ]
+
+    func has(_ option: Option) -> Bool { self.options.contains(option) }
+    var usesTLS: Bool { self.has(.users) || self.runtime == .hosts }
+    var description: String { ([self.runtime.rawValue] + self.options.map(\.rawValue)).joined(separator: "-") }
+}
