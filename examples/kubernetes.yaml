@@ -17,6 +17,7 @@ spec:
       s3:
         bucket: etcd-backups
         endpoint: https://s3.example.com
+        caSecret: {name: s3-ca}                  # ca.crt of a private CA; default: the system's CAs
         credentialsSecret: {name: orders-s3}     # AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; default: the operator's credentials
     compression: zstd
     encryption:

@@ -264,6 +264,34 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or why the restore failed.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the restore finished, if it has.
+                description: Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
         x-kubernetes-validations:

@@ -137,7 +137,7 @@ spec:
                         minLength: 1
                         maxLength: 1024
                         pattern: "^[^ \\t\\n]+$"
-                        description: "The members' image. It must contain quorate, and etcd if engine.type is Etcd. The default is the operator's image."
+                        description: "The members' image. It must have etcd on its PATH if engine.type is Etcd, and otherwise quorate. The default is the operator's image, which has no etcd."
                       imagePullPolicy:
                         type: string
                         enum:
@@ -157,7 +157,7 @@ spec:
                             type: string
                             pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
                             maxLength: 253
-                            description: The StorageClass of the PVCs. If omitted, the default class is used.
+                            description: The StorageClass of the PVCs. A change replaces the members one at a time. If omitted, new PVCs get the default class.
                         description: "Each member's PersistentVolumeClaim (PVC)."
                       resources:
                         type: object
@@ -1013,6 +1013,18 @@ spec:
                             additionalProperties:
                               type: string
                             description: Annotations for the Service, such as those for load balancers.
+                          nodePort:
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 65535
+                            description: The port on each node. If omitted, Kubernetes allocates one.
+                          loadBalancerSourceRanges:
+                            type: array
+                            items:
+                              type: string
+                              pattern: "^[0-9A-Fa-f:.]+/[0-9]+$"
+                            description: The CIDR ranges of the clients that the load balancer admits. The default is all.
                         description: The Service NAME-client, through which clients reach the members.
                     description: "Run each member in a pod. {} uses the defaults."
                   ports:
@@ -1167,6 +1179,19 @@ spec:
                         maxLength: 253
                         description: "The name of a Secret in the cluster's namespace."
                     description: "On Kubernetes, instead of peer: a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it."
+                  dnsNames:
+                    type: array
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    description: "Additional DNS names for issued server certificates, such as a load balancer's."
+                  ipAddresses:
+                    type: array
+                    items:
+                      type: string
+                      minLength: 1
+                    description: Additional IP addresses for issued server certificates.
                 description: "TLS for clients and peers. With {}, the controller issues the certificates."
               auth:
                 type: object
@@ -1253,6 +1278,17 @@ spec:
                             type: string
                             minLength: 1
                             description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                          caSecret:
+                            type: object
+                            required:
+                            - name
+                            properties:
+                              name:
+                                type: string
+                                pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                maxLength: 253
+                                description: "The name of a Secret in the cluster's namespace."
+                            description: "On Kubernetes, instead of caFile: a Secret with ca.crt."
                           serverSideEncryption:
                             type: string
                             enum:
@@ -1602,6 +1638,10 @@ spec:
                         type: boolean
                         description: Keep the existing processes and their data in place, instead of replacing the members.
                         default: false
+                      keepLastMember:
+                        type: boolean
+                        description: Keep the old member at the first endpoint while clients move. Set it to false to finish the adoption.
+                        default: false
                     description: A running etcd cluster to adopt, by replacing its members one at a time without downtime.
                 description: "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt."
               paused:
@@ -1729,6 +1769,10 @@ spec:
                 type: integer
                 format: int64
                 description: The highest ordinal in the name of a member in a pod. Ordinals are never reused.
+              moveAttempts:
+                type: integer
+                format: int64
+                description: Attempts to move a member to another storage class, zone or node since one succeeded, or the spec changed.
               backup:
                 type: object
                 properties:
@@ -2215,6 +2259,9 @@ spec:
                       inPlace:
                         type: boolean
                         description: Keep the existing processes and their data in place, instead of replacing the members.
+                      keepLastMember:
+                        type: boolean
+                        description: Keep the old member at the first endpoint while clients move. Set it to false to finish the adoption.
                     description: The value of spec.bootstrap.adopt when it was approved.
                   members:
                     type: array
@@ -2739,6 +2786,34 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or why the restore failed.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the restore finished, if it has.
+                description: Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
         x-kubernetes-validations:

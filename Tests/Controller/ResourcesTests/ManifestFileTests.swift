@@ -77,11 +77,11 @@ import YAML
     /// which take that of machines, have their own, and so has a running cluster, which takes that of a snapshot.
     @Test func theFullestIsFull() throws {
         let others = [
-            "s3": ["spec.backup.store.s3."],
+            "s3": ["spec.backup.store.s3."], "machines": ["spec.tls."],
             "kubernetes": ["spec.runtime.kubernetes.", "spec.auth.rootPasswordSecret.", "spec.tls.", "spec.backup."],
             "adopt": ["spec.bootstrap.adopt."], "adopt-on-kubernetes": ["spec.bootstrap.adopt."],
         ]
-        let files = ["fullest", "s3", "kubernetes", "adopt", "adopt-on-kubernetes"]
+        let files = ["fullest", "s3", "machines", "kubernetes", "adopt", "adopt-on-kubernetes"]
         let shown = try files.reduce(into: Set<String>()) { shown, name in
             let root = try #require(Node.read(yaml: try Repository.read("examples/\(name).yaml")).first?.root)
             let paths = Schema.paths(in: root["spec"], at: "spec")

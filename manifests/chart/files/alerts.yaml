@@ -57,6 +57,15 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Fewer members are ready than the spec requires, so the next failure may stop the cluster."
       description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#degraded"
+  - alert: EtcdQuorumAtRisk
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The loss of one zone or node would lose quorum."
+      description: "Make a host or node available elsewhere, so that the controller can move a member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#quorumatrisk"
   - alert: EtcdUnobserved
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1)"
     for: 10m
