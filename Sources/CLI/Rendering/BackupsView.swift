@@ -97,16 +97,17 @@ package enum BackupsView {
     /// What would be left if the controller's machine were gone.
     private static func places(_ report: BackupReport) -> [String] {
         guard let stored = report.stored, !report.stretches.isEmpty else { return [] }
+        let store = report.snapshots.last?.uri.hasPrefix("file:") == true ? "store" : "bucket"
         if report.damaged.contains(where: { $0.name == DamagedSnapshot.archiveName }) {
-            return ["The WAL archive in the bucket is damaged, so the bucket alone may not restore all of it."]
+            return ["The WAL archive in the \(store) is damaged, so the \(store) alone may not restore all of it."]
         }
-        guard let unsent = report.unsent else { return ["All of it is in the bucket."] }
+        guard let unsent = report.unsent else { return ["All of it is in the \(store)."] }
         let age = Human.age(.seconds(unsent.seconds))
         let rest =
             unsent.revisions.map { "the last \(Human.count(Int(clamping: $0), "revision")), since \(age) ago" }
-            ?? "the writes since then, \(age) ago: the bucket has not been listed yet"
+            ?? "the writes since then, \(age) ago: the \(store) has not been listed yet"
         return [
-            "The bucket covers \(stored.earliest) to \(stored.latest).",
+            "The \(store) covers \(stored.earliest) to \(stored.latest).",
             "Only the controller's host has \(rest).",
         ]
     }

@@ -122,6 +122,8 @@ struct BackupsCommandTests {
         var report = Self.report
         func told() -> String { BackupsView.lines(report, of: "orders").joined(separator: "\n") }
         report.stored = report.window
+        #expect(told().contains("\nAll of it is in the store.\n"))
+        for index in report.snapshots.indices { report.snapshots[index].uri = "s3://backups/\(index).snapshot" }
         #expect(told().contains("\nAll of it is in the bucket.\n"))
         report.damaged = [DamagedSnapshot(name: DamagedSnapshot.archiveName, reason: "piece 1 is missing")]
         #expect(!told().contains("All of it is in the bucket") && told().contains("in the bucket is damaged"))

@@ -9,7 +9,7 @@ package import Resources
 package enum BackupAccount {
     /// - Parameter input: What `decide` would be given now.
     package static func report(_ input: DecisionInput) -> BackupReport {
-        var builder = DecisionBuilder(input)
+        var builder = DecisionBuilder(self.withoutSpool(input))
         builder.measureArchive()
         var report = BackupReport(time: input.now)
         guard let listing = input.observed.snapshots else {
@@ -50,10 +50,19 @@ package enum BackupAccount {
     private static func stored(_ builder: DecisionBuilder, isForRetention: Bool = false) -> BackupCatalog {
         var observed = builder.input.observed
         if isForRetention { observed.snapshots?.snapshots = builder.lineage.own }
-        if builder.spec.backup?.store.isInBucket == true {
-            observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
-        }
         return BackupCatalog(observed, builder.status)
+    }
+
+    /// The input as the reconciler sees it, whose listing has only the store's segments.
+    private static func withoutSpool(_ input: DecisionInput) -> DecisionInput {
+        var input = input
+        let paths = ClusterPaths(input.cluster)
+        if paths.backups.isInBucket {
+            input.observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
+        } else if paths.isMirrored {
+            input.observed.archives.segments.removeAll { $0.directory.hasPrefix(paths.spool) }
+        }
+        return input
     }
 
     // MARK: What goes when
@@ -141,7 +150,8 @@ package enum BackupAccount {
                 RestorableStretch(earliest: earliest, latest: latest, command: self.command(builder.name, to: latest)))
         }
         report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
-        let single = catalog.usableSnapshots.map(\.labels.takenAt).filter { time in
+        // A restore dates a snapshot in this way, which can be later than `takenAt`.
+        let single = catalog.timelines.flatMap { $0.snapshots.map($0.time) }.filter { time in
             !report.stretches.contains { $0.earliest - .seconds(2) <= time && time <= $0.latest }
         }
         let moments = single.map { RecoveryWindow(earliest: $0, latest: $0) }
@@ -156,7 +166,7 @@ package enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        guard builder.spec.backup?.store.isInBucket == true else { return }
+        guard ClusterPaths(builder.cluster).isMirrored else { return }
         var ends = self.stored(builder).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
         // While the bucket cannot be listed, what the status said of it last still holds.
         ends += builder.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
