@@ -45,7 +45,8 @@ extension Processes {
     static func destroy(_ members: [MemberStatus]) throws {
         let pids = members.compactMap(\.pid)
         for pid in pids { kill(pid, SIGSTOP) }
-        for member in members { try Files.remove(member.dataDirectory) }
+        // On hosts, the status has HOST:PATH.
+        for member in members { try Files.remove(String(member.dataDirectory.drop { $0 != "/" })) }
         for pid in pids { kill(pid, SIGKILL) }
     }
 }

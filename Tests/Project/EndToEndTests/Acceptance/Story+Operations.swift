@@ -32,21 +32,23 @@ extension Story {
     func compactAndDefragment() async throws {
         let key = Array("\(StoryClients.prefix)large".utf8)
         let connection = self.clients.connection()
-        for _ in 0..<4 { _ = try await connection.put(PutRequest(key: key, value: Array(repeating: 7, count: 256 << 10))) }
+        for _ in 0..<8 { _ = try await connection.put(PutRequest(key: key, value: Array(repeating: 7, count: 256 << 10))) }
         let revision = try await connection.deleteRange(DeleteRangeRequest(key: key)).header.revision
         let before = try await self.wait(until: "the databases have grown") {
-            $0.status.members.allSatisfy { $0.dbSize > 1 << 20 }
+            $0.status.members.allSatisfy { $0.dbSize > 2 << 20 }
         }
 
-        self.maintenance = """
-            {compaction: {mode: Periodic, retention: 1s}, defragmentation: {minFragmentation: 10%, minReclaim: 768Ki}}
-            """
+        self.maintenance = "{compaction: {mode: Periodic, retention: 1s}}"
         try await self.apply()
-        let size = before.status.members.map(\.dbSize).min() ?? 0
-        try await self.wait(until: "every member is compacted and defragmented") { cluster in
-            let maintenance = cluster.status.maintenance
-            return maintenance.lastCompactedRevision >= revision
-                && cluster.status.members.allSatisfy { maintenance.lastDefragmentation[$0.name] != nil && $0.dbSize < size }
+        try await self.wait(until: "the history is compacted") { cluster in
+            cluster.status.maintenance.lastCompactedRevision >= revision
+                && cluster.status.members.allSatisfy { $0.dbSize - $0.dbSizeInUse > 1 << 20 }
+        }
+        self.maintenance = "{defragmentation: {minFragmentation: 10%, minReclaim: 768Ki}}"
+        try await self.apply()
+        try await self.wait(until: "every member is defragmented") { cluster in
+            cluster.status.members.allSatisfy { $0.dbSize - $0.dbSizeInUse < 768 << 10 }
+                && cluster.status.maintenance.lastDefragmentation.count == self.replicas
         }
         self.maintenance = "{}"
         try await self.apply()
@@ -61,7 +63,7 @@ extension Story {
         if self.deployment.switchImage() {
             try await self.apply()
         } else {
-            try await self.quorate("restart", Workspace.cluster)
+            try await self.quorate("restart", Workspace.cluster, "--yes")
         }
         let term = before.status.members.map(\.raftTerm).max() ?? 0
         let after = try await self.wait(until: "all members have restarted") { cluster in

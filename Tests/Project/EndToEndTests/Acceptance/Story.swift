@@ -8,7 +8,7 @@ internal import YAML
 /// ``checkClaims()`` compares what Quorate reports with what the clients and a rehearsal see.
 final class Story {
     /// Guards a command or a wait against a hang.
-    static let timeout = Duration.seconds(300)
+    static let timeout = Duration.seconds(180)
     static let interval = Duration.milliseconds(300)
 
     let configuration: StoryConfiguration
