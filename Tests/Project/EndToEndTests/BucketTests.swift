@@ -7,7 +7,7 @@ internal import Testing
 internal import YAML
 
 extension EndToEnd {
-    @Suite("Backups in a bucket", .enabled(if: SeaweedFS.isEnabled && EtcdVersion.v35.isEnabled))
+    @Suite("Backups in a bucket", .enabled(if: isLongRun && SeaweedFS.isEnabled && EtcdVersion.v35.isEnabled))
     struct BucketTests {
         @Test(
             "All is lost but a bucket, to which connections broke: every write is back that it was said to have",

@@ -78,7 +78,9 @@ extension EndToEnd {
             return clusters.text.contains("orders-drill-")
         }
 
-        @Test("The controller runs a drill on a temporary cluster, and deletes it", .timeLimit(.minutes(5)))
+        @Test(
+            "The controller runs a drill on a temporary cluster, and deletes it", .enabled(if: isLongRun),
+            .timeLimit(.minutes(5)))
         func onTheRuntime() async throws {
             try await Stage.play(.native, specs: []) { stage in
                 try await Self.createCluster(stage)

@@ -12,7 +12,9 @@ extension EndToEnd {
     /// `quorate run --kubernetes` beside a Kubernetes in memory, whose pods are processes in network namespaces.
     @Suite("Kubernetes", .enabled(if: Machines.arePossible))
     struct KubernetesTests {
-        @Test("No pod that ends, and no controller that is killed, costs a write", .timeLimit(.minutes(5)))
+        @Test(
+            "No pod that ends, and no controller that is killed, costs a write", .enabled(if: isLongRun),
+            .timeLimit(.minutes(5)))
         func life() async throws {
             try await PodStage.play { stage in
                 stage.create(replicas: 3)

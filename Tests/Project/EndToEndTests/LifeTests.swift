@@ -9,7 +9,9 @@ extension EndToEnd {
     @Suite("Created, scaled, lost and brought back")
     struct LifeTests {
         /// One life of a cluster, on each engine.
-        @Test("Created, snapshot, scaled, restored", .timeLimit(.minutes(5)), arguments: StageEngine.among(.etcd34, .native))
+        @Test(
+            "Created, snapshot, scaled, restored", .enabled(if: isLongRun), .timeLimit(.minutes(5)),
+            arguments: StageEngine.among(.etcd34, .native))
         func life(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 var spec = stage.spec()

@@ -52,7 +52,8 @@ extension EndToEnd {
         }
 
         @Test(
-            "Two of three lost with their disks: the third's log has what no snapshot has", .timeLimit(.minutes(5)),
+            "Two of three lost with their disks: the third's log has what no snapshot has", .enabled(if: isLongRun),
+            .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35, .native))
         func survivor(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in

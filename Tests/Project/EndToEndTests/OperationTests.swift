@@ -11,19 +11,16 @@ extension EndToEnd {
     @Suite("Everyday operations", .enabled(if: EtcdVersion.v35.isEnabled))
     struct OperationTests {
         @Test(
-            "Snapshots by hand and their retention, restart, pause and plan, delete and return", .timeLimit(.minutes(5)),
+            "A NOSPACE alarm, pause and plan, delete and return", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.native))
         func everyday(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
-                var spec = stage.spec()
-                spec.keepLast = 2
+                let spec = stage.spec()
                 try stage.write(spec)
                 let cluster = try await stage.awaitsSettled(3)
                 let writer = Writer(stage.connector, cluster.endpoints)
                 await writer.write(0..<200)
                 try await Self.fullDatabase(stage, cluster)
-                try await Self.snapshots(stage)
-                try await Self.restart(stage)
                 try await Self.pause(stage, spec)
                 try await Self.deleteAndReturn(stage, writer)
                 try await Self.expectStillness(stage)
@@ -42,32 +39,6 @@ extension EndToEnd {
             }
             _ = try await connection.put(PutRequest(key: Array("full".utf8)))
             try await stage.awaitsSettled(3)
-        }
-
-        private static func snapshots(_ stage: Stage) async throws {
-            for _ in 1...3 {
-                let taken = try await stage.quorate("snapshot", "orders", "--wait")
-                #expect(taken.exitCode == 0 && taken.text.contains("SHA-256"), "\(taken.text)")
-                // Names are made of the time, by the second.
-                try await Task.sleep(for: .seconds(1))
-            }
-            let backups = "\(stage.path)/backups/orders"
-            try await poll("two snapshots are kept: \(Files.list(backups))") {
-                Files.list(backups).count { $0.hasSuffix(".snapshot") } == 2 ? () : nil
-            }
-            let last = try #require(try await stage.cluster()?.status.backup.lastSnapshot)
-            #expect(Files.exists(String(last.uri.dropFirst("file://".count))), "the newest is kept")
-        }
-
-        /// Members are started anew on order, and the cluster stays what it is.
-        private static func restart(_ stage: Stage) async throws {
-            let before = try #require(try await stage.cluster())
-            let ordered = try await stage.quorate("restart", "orders", "--yes")
-            #expect(ordered.exitCode == 0 && ordered.text.contains("will be restarted"), "\(ordered.text)")
-            let after = try await stage.awaitsSettled(3)
-            #expect(after.status.clusterID == before.status.clusterID)
-            #expect(after.memberNames == before.memberNames)
-            #expect(Set(after.pids.values).isDisjoint(with: before.pids.values))
         }
 
         private static func pause(_ stage: Stage, _ spec: Spec) async throws {

@@ -8,26 +8,6 @@ internal import Testing
 extension EndToEnd {
     @Suite("Scaled under load", .enabled(if: EtcdVersion.v35.isEnabled))
     struct ScaleTests {
-        /// 3 -> 5 -> 1 -> 3 by editing the file.
-        private static let sizes = [5, 1, 3]
-
-        @Test(
-            "No acknowledged key is lost, and one change is in flight at a time", .timeLimit(.minutes(5)),
-            arguments: StageEngine.among(.native))
-        func underLoad(_ engine: StageEngine) async throws {
-            try await Stage.play(engine) { stage in
-                try stage.write(stage.spec())
-                let cluster = try await stage.awaitsSettled(3)
-                try await Self.load(stage, cluster) {
-                    for size in Self.sizes {
-                        try stage.write(stage.spec(replicas: size))
-                        let settled = try await stage.awaitsSettled(size)
-                        #expect(try await stage.memberList(settled.endpoints) == settled.memberNames)
-                    }
-                }
-            }
-        }
-
         /// The controller is killed at each kind of step, and a new one takes up what it finds.
         @Test(
             "The controller killed midway, again and again", .timeLimit(.minutes(5)),

@@ -15,12 +15,19 @@ extension Story {
         let lost = try await self.clients.nextWrite()
         try await self.waitUntilBackedUp(lost.acknowledgedAt)
 
+        let endpoints = try await self.endpoints()
         let plan = try await self.quorate("restore", Workspace.cluster, "--to-time", target.rfc3339, exitCode: 3)
         let report = try await self.approve(plan)
         let (revision, start) = (report.revision, report.startRevision)
         let excluded = self.clients.ledger.withLock { $0.revision(sentAfter: target) }
         try #require(kept.revision <= revision && revision < excluded)
         self.clients.ledger.withLock { $0.discard(after: revision, through: start) }
+        try #require(try await self.endpoints() == endpoints, "clients need no new configuration")
+    }
+
+    private func endpoints() async throws -> Set<Substring> {
+        try await self.waitUntilReady()
+        return Set(try await self.quorate("endpoints", Workspace.cluster).split { $0 == "," || $0.isWhitespace })
     }
 
     /// Deletes keys that the ledger has, so ``checkClaims()`` notices if they do not come back.
