@@ -78,7 +78,7 @@ struct PortRegistry: Sendable {
     func requireUnused(_ record: MemberRecord, of member: MemberDirectory) throws(RuntimeError) {
         for port in [record.clientPort, record.peerPort] {
             guard let holder = try? self.holder(of: port, but: member), let other = try? holder.record(on: self.disk),
-                other.host == record.host, other.owner != record.owner, !nobodyListens(on: port, host: record.host)
+                other.host == record.host, other.owner != record.owner
             else { continue }
             throw RuntimeError(
                 .noPort,

@@ -88,12 +88,23 @@ struct AdoptionCompatibilityTests {
         #expect(play.run { $0.status.adoption?.completedAt != nil && $0.voters.count == replicas })
     }
 
+    @Test("A short outage does not change which member is kept")
+    func keptMemberOutage() {
+        var play = AdoptionTests.play(3) { $0.bootstrap?.adopt?.keepLastMember = true }
+        #expect(play.run { $0.voters.count == 4 })
+        play.model.change("etcd-1") { $0.isHung = true }
+        for _ in 0..<5 { play.step() }
+        play.model.change("etcd-1") { $0.isHung = false }
+        #expect(play.run { self.isWaiting($0) })
+        #expect(play.voters.contains { $0.name == "etcd-1" })
+    }
+
     @Test("Members that fail while one is kept are removed", arguments: ["orders-1", "etcd-1"])
     func failure(member: String) {
         var play = AdoptionTests.play(3) { $0.bootstrap?.adopt?.keepLastMember = true }
         #expect(play.run { self.isWaiting($0) })
         let id = play.model[memberNamed: member]?.memberID
-        play.model.change(member) { ($0.pid, $0.data) = (nil, .empty) }
+        play.model.change(member) { ($0.pid, $0.data) = (nil, .lost) }
         play.model.converge()
         #expect(play.run { play in !play.voters.contains { $0.id == id } })
         #expect(

@@ -79,7 +79,9 @@ struct TakeOverTests {
             for index in agreement.entries.indices { agreement.entries[index].peerURLs[0].replace("http:", with: "https:") }
         }
         play.cluster.spec.tls = TLSSpec()
-        play.cluster.spec.bootstrap?.adopt?.authority = CertificateFiles(certFile: "/ca.crt", keyFile: "/ca.key", caFile: nil)
+        let files = CertificateFiles(certFile: "/m.pem", keyFile: "/m.pem", caFile: nil)
+        play.cluster.spec.tls?.client = files
+        play.cluster.spec.tls?.peer = files
         let plan = Planner.plan(play.input)
         #expect(plan.blocked.isEmpty && plan.steps.count { $0.action.hasPrefix("Restart") } == 3, "\(plan)")
     }

@@ -64,8 +64,8 @@ struct TakeOverTests {
                 record.taken = try JSONDecoder().decode(TakenMember.self, from: Data(text.utf8))
                 try directory.write(record, on: machine.disk)
                 old.append(record.place(in: directory))
-                _ = try await runtime.retire(record.name, of: cluster, label: "back")
             }
+            for member in old { _ = try await runtime.retire(member.name, of: cluster, label: "back") }
             cluster.restoreLabel = "back"
             var new: [MemberLocation] = []
             for name in ["orders-1", "orders-3", "orders-4"] { new.append(try await runtime.provision(name, of: cluster)) }

@@ -47,9 +47,10 @@ struct FieldChange {
     private static let security: [Self] =
         [
             Self("tls.allowClearText", "true"), Self("tls.certificateLifetime", "24h"),
-            Self("tls.authorityLifetime", "8760h", .model(.timePasses(minutes: 3 * 366 * 1440))),
+            Self("tls.authorityLifetime", "43800h", .model(.timePasses(minutes: 3 * 366 * 1440))),
+            Self("tls.dnsNames", "[etcd.example.com]"), Self("tls.ipAddresses", "[192.0.2.1]"),
             Self("tls.clientSecret.name", "own"), Self("tls.peerSecret.name", "own"),
-            Self("auth.rootPasswordFile", "/root"), Self("auth.rootPasswordSecret.name", "root"),
+            Self("auth.rootPasswordFile", "/password"), Self("auth.rootPasswordSecret.name", "root"),
             Self("auth.rootPasswordSecret.key", "k", .readAtEachUse, given: "auth: {rootPasswordSecret: {name: root}}"),
         ]
         + ["client", "peer"].flatMap { side in
@@ -90,7 +91,7 @@ struct FieldChange {
             [
                 "endpoint": "'https://s3.example.com'", "bucket": "second", "prefix": "p", "region": "eu-west-1",
                 "credentialsFile": "/c", "credentialsSecret.name": "c", "addressing": "Path", "caFile": "/a",
-                "serverSideEncryption": "AES256", "kmsKeyId": "k",
+                "serverSideEncryption": "AES256", "kmsKeyId": "k", "caSecret.name": "ca",
             ])
 
     private static let policies: [Self] =
@@ -116,13 +117,17 @@ struct FieldChange {
         changes(
             of: "runtime.kubernetes", .objects,
             [
-                "image": "other", "imagePullPolicy": "Always", "storage.size": "20Gi", "storage.class": "fast",
+                "image": "other", "imagePullPolicy": "Never", "storage.size": "20Gi", "storage.class": "fast",
                 "topologySpreadConstraints": "[{maxSkew: 2, topologyKey: rack, whenUnsatisfiable: ScheduleAnyway}]",
                 "tolerations": "[{operator: Exists}]", "imagePullSecrets": "[{name: pull}]", "priorityClassName": "high",
                 "serviceAccountName": "etcd", "labels": "{team: a}", "annotations": "{team: a}",
                 "nodeSelector": "{kubernetes.io/hostname: node-1}", "resources.requests": "{cpu: 1}",
                 "resources.limits": "{cpu: 2}", "clientService.type": "LoadBalancer", "clientService.annotations": "{team: a}",
-            ]) + [
+            ])
+        + changes(
+            of: "runtime.kubernetes.clientService", .objects,
+            given: "runtime: {kubernetes: {clientService: {type: LoadBalancer}}}",
+            ["nodePort": "32379", "loadBalancerSourceRanges": "[192.0.2.0/24]"]) + [
             Self("runtime.kubernetes.affinity", "{podAntiAffinity: {}}", .objects, isWhole: true),
             Self("runtime.kubernetes.securityContext", "{runAsUser: 7}", .objects, isWhole: true),
         ]

@@ -36,7 +36,7 @@ struct ModelRun {
     /// What the status tells a person: its conditions and blocked actions.
     var report: [String] {
         self.cluster.status.conditions.filter { !$0.isNormal }.map { "\($0.type) \($0.reason)" }
-            + self.cluster.status.blocked.map(\.action)
+            + self.cluster.status.blocked.map { "\($0.action): \($0.reason)" }
     }
 
     mutating func play(_ scenario: Scenario) {

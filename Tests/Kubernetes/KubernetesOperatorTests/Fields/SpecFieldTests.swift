@@ -22,7 +22,8 @@ struct SpecFieldTests {
         let missing = fields.filter { field in
             !FieldChange.all.contains { $0.path == field || $0.isWhole && field.hasPrefix("\($0.path).") }
         }
-        #expect(fields.count > 100 && missing == [])
+        #expect(fields.count > 100)
+        #expect(missing == [])
         // Otherwise a typing error would pass as a refusal.
         let invalid = FieldChange.all.filter { change in
             Self.runtimes.allSatisfy { Self.cluster($0, [change.given]) == nil || Self.cluster($0, change.patches) == nil }

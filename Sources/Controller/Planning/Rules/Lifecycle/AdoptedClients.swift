@@ -24,14 +24,14 @@ extension DecisionBuilder {
     /// The action in `status.blocked` while the last old member is kept.
     static let finishAdoption = "Finish the adoption"
 
-    /// The old member that `keepLastMember` protects: the one at the earliest endpoint, preferably a healthy one. Nil while
-    /// there are several and no endpoint is known to be a healthy member's own; then the usual order decides.
+    /// The old member that `keepLastMember` protects: the one at the earliest endpoint, even if a probe fails. Nil while
+    /// there are several and no endpoint is known to be a member's own; then the usual order decides.
     var keptMember: MemberView? {
         guard self.replacesAdopted, let wanted = self.spec.bootstrap?.adopt, wanted.keepLastMember else { return nil }
         let voters = self.view.adopted.filter { !$0.isLearner }
         guard voters.count > 1 else { return voters.first }
         return wanted.endpoints.compactMap { url in
-            voters.first { $0.isHealthy && ($0.adopted?.endpoint == url || $0.entry?.clientURLs.contains(url) == true) }
+            voters.first { $0.adopted?.endpoint == url || $0.entry?.clientURLs.contains(url) == true }
         }.first
     }
 

@@ -39,6 +39,12 @@ extension DecisionBuilder {
     private mutating func scale() -> RuleResult? {
         let voters = self.view.voters
         if voters.count < self.spec.replicas {
+            // The upgrade comes first: a new pod has the spec's image, which may lack the engine that the others still run.
+            if self.runtime.reschedulesMembers, self.changesEngine, self.versionRefusal == nil,
+                self.input.observed.engineRefusal == nil, voters.count >= 3, self.engine(for: nil) != self.wantedEngine
+            {
+                return nil
+            }
             guard self.allHealthy(toDo: "AddMember") else { return nil }
             return self.beginAddition(replacing: nil)
         }
@@ -104,6 +110,10 @@ extension DecisionBuilder {
         if let member, member.entry != nil, !member.isLearner { return self.completeAddition(of: member, replacing: old) }
         // The spec may want fewer members by now: one that does not vote yet is removed again.
         let move = self.operation?.move
+        // A scale-up is not bound by the exclusions of a move.
+        if move != nil, member?.entry == nil, self.view.voters.count < self.spec.replicas {
+            return self.abandonAddition(of: member)
+        }
         let isExtra =
             move.map { self.continues($0, from: old, to: member) }
             ?? (!self.leaving.isEmpty || !self.hasCopy || self.mayReturn(old))

@@ -10,8 +10,8 @@ internal import Runtimes
 extension DecisionBuilder {
     /// Each failed attempt may leave a volume behind, so their number is limited.
     private static let maxMoveAttempts = 3
-    /// How long a move for spread may wait for its new member to start. Rolling restarts wait meanwhile.
-    private static let spreadTimeout = Duration.seconds(300)
+    /// How long a move may wait for its new member to start. Rolling restarts and maintenance wait meanwhile.
+    private static let moveStartTimeout = Duration.seconds(300)
 
     var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
     var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
@@ -48,7 +48,12 @@ extension DecisionBuilder {
             return nil
         }
         guard !self.hasGivenUpMoves else {
-            self.block(action, "\(Self.maxMoveAttempts) new members in a row failed to replace it", until: self.moveRetry)
+            self.block(action, "no new member could replace it", until: self.moveRetry)
+            return nil
+        }
+        // A new member starts with the others' engine, which the spec's image may no longer have.
+        guard !self.changesEngine else {
+            self.block(action, "the engine is changed first", until: "every member runs spec.engine", isTransient: true)
             return nil
         }
         guard self.allHealthy(toDo: action), self.differing.isEmpty, self.operation == nil else { return nil }
@@ -70,11 +75,12 @@ extension DecisionBuilder {
         if let new, new.entry == nil, !move.allows(host: new.host, zone: self.location(of: new.host, in: .zone)) {
             return false
         }
-        guard move.reason == .spread else { return self.inOtherStorageClass.contains { $0.name == old } }
-        if new?.isRunning != true, let start = self.operation?.startedAt, self.now - start > Self.spreadTimeout {
+        if self.changesEngine, new?.isRunning != true { return false }
+        if new?.isRunning != true, let start = self.operation?.startedAt, self.now - start > Self.moveStartTimeout {
             self.status.moveAttempts = Self.maxMoveAttempts
             return false
         }
+        guard move.reason == .spread else { return self.inOtherStorageClass.contains { $0.name == old } }
         return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
     }
 }
