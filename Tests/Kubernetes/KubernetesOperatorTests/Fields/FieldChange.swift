@@ -101,7 +101,7 @@ struct FieldChange {
                 given: "maintenance: {compaction: {retention: 9h}}", isWhole: true),
             Self("maintenance.compaction.retention", "1m", hours, given: "maintenance: {compaction: {retention: 9h}}"),
             Self("recovery.quorumLoss.waitFor", "1s", .model(.quorumLost)),
-            Self("recovery.quorumLoss.mode", "Automatic", .model(.quorumLost), given: "recovery: {quorumLoss: {waitFor: 1s}}"),
+            Self("recovery.quorumLoss.mode", "Automatic", .model(.disksLost), given: "recovery: {quorumLoss: {waitFor: 1s}}"),
             Self("recovery.memberLoss.replaceAfter", "1s", .model(.memberHangs)),
             Self("recovery.keepRemoved", "1h", .model(.memberHangs), given: "recovery: {memberLoss: {replaceAfter: 1s}}"),
             Self("deletionPolicy", "Delete", .model(.deleted)),

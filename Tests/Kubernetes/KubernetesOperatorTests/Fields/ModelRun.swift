@@ -9,7 +9,7 @@ internal import Runtimes
 struct ModelRun {
     /// What happens after a field was changed. A policy shows only in the situation that it is for.
     enum Scenario {
-        case idle, crash, memberHangs, quorumLost, deleted, recreated
+        case idle, crash, memberHangs, quorumLost, disksLost, deleted, recreated
         /// The clock advances by this many minutes, several times, and clients write.
         case timePasses(minutes: Int)
     }
@@ -50,6 +50,8 @@ struct ModelRun {
             self.now = self.now + .seconds(7200)
         case .quorumLost:
             for name in ["orders-2", "orders-3"] { self.model.change(name) { $0.isHung = true } }
+        case .disksLost:
+            for name in ["orders-2", "orders-3"] { self.model.change(name) { ($0.pid, $0.data) = (nil, .lost) } }
         case .deleted: self.cluster.metadata.deletionTimestamp = self.now
         case .recreated:
             self.play(.timePasses(minutes: 60))

@@ -57,7 +57,7 @@ struct SpecFieldTests {
                 controls[key] = control
                 if changed.actions == control.actions, changed.report == control.report { ignored.append(change.path) }
             case .paths: if ClusterPaths(admitted) == ClusterPaths(start.cluster) { ignored.append(change.path) }
-            case .objects: if runtime != "kubernetes" { ignored.append(change.path) }
+            case .objects: if admitted.spec.runtime.kubernetes == nil { ignored.append(change.path) }
             case .readAtEachUse: break
             }
         }
