@@ -16,21 +16,38 @@ struct HTTPS3Transport: S3Transport {
     /// Chooses the proxy.
     var environment: [String: String] = [:]
 
-    /// One client for each proxy, never shut down. What belongs to one store travels with each request.
-    private static let clients = Mutex<[HTTPProxy?: HTTPClient]>([:])
+    private struct ClientKey: Hashable {
+        var proxy: HTTPProxy?
+        var caBundle: [UInt8]?
 
-    private static func client(through proxy: HTTPProxy?) -> HTTPClient {
-        self.clients.withLock { clients in
-            if let client = clients[proxy] { return client }
+        /// A bundle can have hundreds of kilobytes, so only its size is hashed.
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(self.proxy)
+            hasher.combine(self.caBundle?.count)
+        }
+    }
+
+    /// Clients are never shut down. Each parses its CA bundle once, which costs far more than a request.
+    private static let clients = Mutex<[ClientKey: HTTPClient]>([:])
+
+    private static func client(for key: ClientKey) throws -> HTTPClient {
+        try self.clients.withLock { clients in
+            if let client = clients[key] { return client }
+            var tls = TLSConfiguration.makeClientConfiguration()
+            tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
+            if let bundle = key.caBundle {
+                tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(bundle))]
+            }
             let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
                 $0.httpVersion = .http1Only
                 // Stores close idle connections, and a request on such a connection is lost.
                 $0.connectionPool.idleTimeout = .seconds(5)
                 // A restore reads many files at a time, and uploads of the WAL must not wait behind it.
                 $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
-                $0.proxy = proxy?.configuration
+                $0.proxy = key.proxy?.configuration
+                $0.tlsConfiguration = tls
             }
-            clients[proxy] = client
+            clients[key] = client
             return client
         }
     }
@@ -41,11 +58,7 @@ struct HTTPS3Transport: S3Transport {
             throw S3TransportError(error.description)
         }
         do {
-            var tls = TLSConfiguration.makeClientConfiguration()
-            tls.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
-            if let authorities = call.authorities {
-                tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(authorities))]
-            }
+            let client = try Self.client(for: ClientKey(proxy: proxy, caBundle: call.authorities))
             let timeout = IdleTimeout(call.limit)
             let body = call.body.map { body in
                 Self.stream(body) {
@@ -55,9 +68,9 @@ struct HTTPS3Transport: S3Transport {
             }
             let request = try HTTPClient.Request(
                 url: call.url, method: HTTPMethod(rawValue: call.method),
-                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body, tlsConfiguration: tls)
+                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body)
             let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
-            return try timeout.wait(for: Self.client(through: proxy).execute(request: request, delegate: reader))
+            return try timeout.wait(for: client.execute(request: request, delegate: reader))
         } catch {
             throw S3TransportError(Self.reason(error, call.limit) + (proxy.map { " (through the proxy \($0))" } ?? ""))
         }

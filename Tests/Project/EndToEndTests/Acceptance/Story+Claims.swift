@@ -42,7 +42,9 @@ extension Story {
         let (report, latest) = try await self.waitUntilBackedUp(write.acknowledgedAt)
         try #require(report.damaged == [] && report.others == [])
         try #require(report.newestCommand?.contains(" -n \(Workspace.namespace) ") == true)
-        let backup = try await self.cluster().status.backup
+        // A new object has no window until the reconciler has listed the archive, which `backups` does for itself.
+        let backup = try await self.wait(until: "the status has a recovery window") { $0.status.backup.recoveryWindow != nil }
+            .status.backup
         try #require(report.snapshots.last?.uri == backup.lastSnapshot?.uri)
 
         let claimed = max(latest, try #require(backup.recoveryWindow).latest)
