@@ -79,6 +79,8 @@ enum Controller {
                     archives.begin()
                     // Old history goes while this controller leads.
                     async let tended: Void = memory.client.tend()
+                    // On Kubernetes the store is closed without the Lease, which is no fault.
+                    async let checked: Void = memory.kubernetes == nil ? () : memory.client.look()
                     await controller.lead(leadership) { objects in
                         async let drills: Void = drills.follow(objects)
                         async let hosts: Void = hosts.lead(objects, term: term)
@@ -86,11 +88,11 @@ enum Controller {
                         await files.follow(objects)
                         _ = await (drills, hosts, pods)
                     }
-                    await tended
+                    _ = await (tended, checked)
                     await archives.end(sendingFor: self.archiveFlushTimeout)
                 }
             })
-        services.append(UntilShutdown { await memory.client.look() })
+        if memory.kubernetes == nil { services.append(UntilShutdown { await memory.client.look() }) }
         if let pods { services.append(UntilShutdown { await pods.follow() }) }
         if isLive { services.append(UntilShutdown { await LiveScreen(client: memory.client, clock: clock).run() }) }
         services.append(news)

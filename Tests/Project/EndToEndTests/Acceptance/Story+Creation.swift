@@ -19,6 +19,7 @@ extension Story {
         try Files.makeDirectory(self.workspace.site)
         try await self.deployment.start()
         try await self.waitForController()
+        try #require(!Files.read("\(self.workspace.site)/controller.log").contains(" ERROR "), "a normal start logs no error")
         try await self.apply()
         _ = try await poll(every: Self.interval, "the controller has the cluster") { try? await self.cluster() }
         try await self.waitUntilReady()
