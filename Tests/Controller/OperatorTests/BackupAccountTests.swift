@@ -56,6 +56,14 @@ struct BackupAccountTests {
         #expect(removed > 300)
     }
 
+    @Test("A listing that could not be refreshed is reported with its time")
+    func staleListing() {
+        let play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var input = play.input
+        input.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "slow"), listedAt: play.now)
+        #expect(BackupAccount.report(input).notes.first == "the list of snapshots is from \(play.now): slow")
+    }
+
     @Test("Whom no schedule and no rule concerns is told so")
     func unscheduled() throws {
         var play = Play(replicas: 1) { spec in

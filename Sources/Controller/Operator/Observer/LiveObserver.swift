@@ -37,7 +37,7 @@ public struct LiveObserver: ClusterObserver {
     ) {
         // A person who asks wants to see what is there now, and waits longer than the controller does. The first listing
         // of a bucket reads the manifest of every snapshot.
-        let buckets = RemoteListings(clock, lifetime: .zero, timeout: .seconds(10), refreshTimeout: RemoteListings.timeout)
+        let buckets = RemoteListings(clock, lifetime: .zero, timeout: .seconds(10), refreshTimeout: .seconds(10))
         self.init(
             runtime: runtime, connector: connector, store: store,
             listings: { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) },

@@ -178,6 +178,10 @@ package enum BackupAccount {
     // MARK: What else is to be known
 
     private static func addNotes(_ builder: DecisionBuilder, to report: inout BackupReport) {
+        if let problem = builder.input.observed.storeTrouble {
+            let age = problem.listedAt.map { "from \($0)" } ?? "out of date"
+            report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
+        }
         guard let backup = builder.spec.backup else {
             report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
             return
