@@ -281,6 +281,26 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         }
     }
 
+    @Test("After a leader change, WAL segments that are already archived are not read")
+    func leaderChange() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let archiver = LogArchiver(root: root, cluster: "orders", disk: disk, settings: Self.settings)
+        let entries = (1...4).map { RaftEntry(term: 1, index: $0, data: [1]) }
+        for (member, count) in [(1, 3), (2, 4)] {
+            try disk.makeDirectory("/\(member)")
+            let (path, metadata) = ("/\(member)/wal", WALMetadata(nodeID: UInt64(member), clusterID: 0xabc))
+            let log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk)
+            let first = log.segment
+            for entry in entries.prefix(count) {
+                try log.append([entry], HardState(term: 1, vote: 1, commit: entry.index))
+                if entry.index == 1 { try log.cut() }
+            }
+            if member == 2 { try disk.open("\(path)/\(first)", .readWrite).write([0xff, 0xff], at: 0) }
+            let progress = try archiver.round(following: path, now: Timestamp(seconds: Int64(member)))
+            #expect(try archived(progress, disk) == Array(entries.prefix(count)))
+        }
+    }
+
     /// What was restored is in the database alone: an archive from the first entry on would promise it, and not have it.
     @Test func theArchiveOfARestoredMemberBeginsWithItsSnapshot() throws {
         let disk = SimulatedDisk(seed: 1)

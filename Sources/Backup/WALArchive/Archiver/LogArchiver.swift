@@ -196,8 +196,7 @@ public final class LogArchiver {
 
     /// Opens a member's log where the archive ends. If the log does not continue the archive, a new archive begins.
     private func attach(to log: String, _ now: Timestamp) throws {
-        let contents = try LogReader.read(log, disk: self.disk)
-        let metadata = try WALMetadata(decoding: contents.metadata)
+        let metadata = try self.metadata(of: log)
         if let archive = self.archive, archive.clusterID != metadata.clusterID {
             // The log belongs to a new cluster: the old archive is complete.
             self.close()
@@ -216,12 +215,22 @@ public final class LogArchiver {
                 archive = nil
             }
         }
-        let open = try archive ?? self.begin(log, contents, metadata, now)
+        let open = try archive ?? self.begin(log, metadata, now)
         if archive == nil { self.follower = try LogFollower(log, after: open.position.index, disk: self.disk) }
         self.archive = open
         self.source = log
         self.mustBegin = false
         self.entries = CommittedEntries(after: open.position)
+    }
+
+    /// Reads only the header of the newest segment. This runs at each leader change, and a WAL has hundreds of megabytes.
+    private func metadata(of log: String) throws -> WALMetadata {
+        let newest = try LogReader.segments(log, disk: self.disk).suffix(1)
+        var cursor = LogReader.cursor(log, segments: Array(newest), disk: self.disk)
+        while let item = try cursor.next() {
+            if case .metadata(let bytes) = item.kind { return try WALMetadata(decoding: bytes) }
+        }
+        throw ArchiveError("\(log): the newest WAL segment has no header")
     }
 
     /// Resumes the cluster's newest archive, or begins its successor; nil if there is none, or the log does not continue it.
@@ -268,9 +277,8 @@ public final class LogArchiver {
     }
 
     /// Begins an archive at the oldest snapshot whose following entries the log still has.
-    private func begin(
-        _ log: String, _ contents: LogContents, _ metadata: WALMetadata, _ now: Timestamp
-    ) throws -> OpenArchive {
+    private func begin(_ log: String, _ metadata: WALMetadata, _ now: Timestamp) throws -> OpenArchive {
+        let contents = try LogReader.read(log, disk: self.disk)
         let first = try LogReader.segments(log, disk: self.disk)[0].index
         let known = try ArchivesElsewhere(root: self.root, disk: self.disk).all().union(self.archives.locations())
         let isWhole = try Self.isComplete(log, self.disk)
