@@ -32,6 +32,25 @@ extension EtcdDrillSpec {
         }
     }
 
+    /// Refuses a drill that would scale to more members than there are hosts for.
+    /// - Parameter schedulable: The names of the hosts that accept a new member.
+    package func checkHosts(_ schedulable: [String], for cluster: EtcdCluster, isLive: Bool) throws(DrillError) {
+        guard let allowed = cluster.spec.runtime.hosts?.names else { return }
+        let hosts = Set(schedulable.filter { allowed.isEmpty || allowed.contains($0) })
+            .union(isLive ? cluster.status.members.map(\.host) : [])
+        var (size, peak) = (cluster.spec.replicas, cluster.spec.replicas)
+        for step in isLive ? self.liveSteps : self.steps {
+            if step == .scaleUp { size += 2 }
+            if step == .scaleDown { size = max(1, size - 2) }
+            peak = max(peak, size)
+        }
+        guard peak > hosts.count else { return }
+        throw DrillError(
+            .refused,
+            "the drill needs \(peak) hosts, and \(hosts.count) are available: add hosts, or run scale-down before scale-up "
+                + "on a copy")
+    }
+
     private func checkLive(on cluster: EtcdCluster) throws(DrillError) {
         let name = cluster.metadata.name
         let risky = self.steps.enumerated().filter { position, step in

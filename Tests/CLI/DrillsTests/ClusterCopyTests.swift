@@ -100,6 +100,20 @@ import YAML
         #expect(Self.failure([.restore], on: cluster, isLive: false) == nil)
     }
 
+    @Test("A drill that needs more hosts than there are is refused")
+    func tooFewHosts() throws {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        cluster.spec.runtime.hosts = HostsSpec()
+        func check(_ steps: [DrillScenario], hosts: Int, isLive: Bool) throws {
+            try EtcdDrillSpec(clusterRef: "orders", steps: steps).checkHosts(
+                (1...hosts).map { "h\($0)" }, for: cluster, isLive: isLive)
+        }
+        try check([.scaleDown, .scaleUp], hosts: 3, isLive: false)
+        try check([.scaleUp, .scaleUp], hosts: 5, isLive: true)
+        #expect(throws: DrillError.self) { try check([.scaleUp], hosts: 4, isLive: true) }
+        #expect(throws: DrillError.self) { try check([.scaleUp, .scaleUp], hosts: 5, isLive: false) }
+    }
+
     @Test("A live drill never scales below the original size")
     func liveScaleDown() {
         let cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())

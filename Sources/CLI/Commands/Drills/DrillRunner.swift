@@ -39,6 +39,8 @@ struct DrillRunner: Sendable {
     {
         self.outputs.begin(record)
         try await record.begin(at: self.clock.now())
+        let hosts = try await objects.list(EtcdHost.self).items.filter { $0.status.ready && !$0.spec.unschedulable }
+        try spec.checkHosts(hosts.map(\.metadata.name), for: cluster, isLive: isLive)
         let key = ObjectKey.key(plural: EtcdDrill.plural, namespace: cluster.metadata.namespace, name: record.name)
         var report = try await withThrowingTaskGroup(of: DrillReport?.self) { group in
             group.addTask {
