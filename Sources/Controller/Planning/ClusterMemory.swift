@@ -15,6 +15,8 @@ public struct ClusterMemory: Sendable, Hashable {
     public var strays: [String: Int] = [:]
     /// How many learners in a row were removed because they did not respond.
     public var abandonedLearners = 0
+    /// The reason of the WAL archive's problem in the last turn. `BackupReady` may show a more serious one instead.
+    var archiveProblemReason: String?
     /// The last failure of each action, by ``Action/retryID``.
     public var failures: [ActionID: Failure] = [:]
     /// Actions that succeeded, until a turn no longer asks for them. One that is asked for again had no effect.

@@ -62,10 +62,8 @@ public enum Planner {
             }
         }
         var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
-        if steps.isEmpty, blocked.isEmpty, incomplete == nil, synced?.status != .false,
-            let ready = input.cluster.status.conditions.first(where: { $0.type == "Ready" && $0.status != .true })
-        {
-            summary = "No step is due now, but the cluster is not ready. \(ready.message)"
+        if steps.isEmpty, blocked.isEmpty, incomplete == nil, synced?.status != .false {
+            summary = self.pending(input.cluster.status.conditions) ?? summary
         }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
         if start.cluster.status.clusterID == nil, isRestored, let source = start.cluster.spec.bootstrap?.restore?.from {
@@ -75,6 +73,15 @@ public enum Planner {
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
         plan.notes = [synced.message]
         return plan
+    }
+
+    /// Why a cluster without a step to take still does not match its spec; nil if it does.
+    private static func pending(_ conditions: [Condition]) -> String? {
+        if let ready = conditions.first(where: { $0.type == "Ready" && $0.status != .true }) {
+            return "No step is due now, but the cluster is not ready. \(ready.message)"
+        }
+        let messages = conditions.filter { ["QuorumAtRisk", "FieldsDeferred"].contains($0.type) }.map(\.message)
+        return messages.isEmpty ? nil : "No step is due now. \(messages.joined(separator: " "))"
     }
 
     /// What is to be known of a plan whose spec is not what the cluster's file says.

@@ -184,6 +184,13 @@ struct SentArchiveTests {
         input.observed.archive = seen
         let condition = decide(input).status.conditions.first { $0.type == "BackupReady" }
         #expect(condition?.status == .false && condition?.reason == "ArchiveFailed" && condition?.message == seen.failure)
+        // The event is not repeated while the condition has another reason.
+        input.observed.hasIdentityMismatch = true
+        for expected in [1, 0] {
+            let decision = decide(input)
+            #expect(decision.events.count { $0.reason == "ArchiveFailed" } == expected)
+            (input.memory, input.cluster.status) = (decision.memory, decision.status)
+        }
 
         bucket.isAway(false)
         await machine.send()

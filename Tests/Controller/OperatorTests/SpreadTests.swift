@@ -24,6 +24,13 @@ struct SpreadTests {
         return play
     }
 
+    @Test("A spreadBy label that no host has is reported")
+    func unknownLabel() {
+        var play = Self.play(["a1", "b1", "c1"])
+        play.cluster.spec.runtime.hosts?.spreadBy = "zoen"
+        #expect(Planner.plan(play.input).summary.contains("no host has the label zoen"))
+    }
+
     @Test("After a repair into a used zone the risk is reported, and a member moves back once the zone is stable")
     func movesBack() {
         var play = Self.play(["a1", "b1", "c1"], spare: ["a2"])
@@ -31,6 +38,7 @@ struct SpreadTests {
         play.step(for: .seconds(20))
         #expect(play.usedHosts == ["a1", "a2", "c1"] && play.risk?.message.contains("share the zone a") == true)
         #expect(play.cluster.trouble(at: play.now) == "Members not spread")
+        #expect(Planner.plan(play.input).summary.contains("share the zone a"))
         for isCut in [false, true, false, true] {
             play.model.cut("b1", isCut: isCut)
             play.step(for: .seconds(7))

@@ -20,6 +20,13 @@ extension Conditions {
         if spec.engine.binaryDirectory != nil, spec.runtime.hosts != nil || spec.runtime.kubernetes != nil {
             notes.append("spec.engine.binaryDirectory applies only to members on the controller's host.")
         }
+        let hosts = self.builder.candidateHosts
+        // The default label is optional.
+        if let label = spec.runtime.hosts?.spreadBy, label != "zone", !hosts.isEmpty,
+            hosts.allSatisfy({ $0.labels[label] == nil })
+        {
+            notes.append("spec.runtime.hosts.spreadBy has no effect: no host has the label \(label).")
+        }
         if let tls = spec.tls, tls.client == nil || tls.peer == nil,
             let expiry = self.view.voters.compactMap({ $0.process?.certificates?.ends }).max(),
             // The margin allows for another controller's clock.

@@ -141,7 +141,7 @@ extension DecisionBuilder {
         member.runsOldProgram = self.runsOldProgram(view) ?? member.runsOldProgram
         member.state = self.state(of: view)
         member.role = self.role(of: view)
-        let healthy = member.state == .ready || (member.state == .learner && view.isHealthy)
+        let healthy = member.state == .ready || ((member.state == .learner || view.isAdopted) && view.isHealthy)
         member.unhealthySince = healthy ? nil : (member.unhealthySince ?? self.now)
         return member
     }
@@ -187,9 +187,11 @@ extension DecisionBuilder {
     mutating func reportArchive() {
         self.measureArchive()
         let before = self.cluster.status.conditions.first { $0.type == "BackupReady" }?.reason
-        if let problem = self.archiveProblem, problem.reason != before {
+        let problem = self.archiveProblem
+        if let problem, problem.reason != before, problem.reason != self.memory.archiveProblemReason {
             self.event(problem.reason, problem.message, .warning)
         }
+        self.memory.archiveProblemReason = problem?.reason
     }
 
     /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
@@ -257,7 +259,9 @@ extension DecisionBuilder {
                 "ArchiveDisagrees", "The WAL archive lacks entries that the cluster reported: \(disagreement). Take a snapshot."
             )
         }
-        if let failure = archive.failure { return ("ArchiveFailed", failure) }
+        // A restore moves the WAL aside that the old cluster's archiver was reading.
+        let isSuperseded = self.operation?.type == .restore && archive.clusterID != self.status.clusterID
+        if let failure = archive.failure, !isSuperseded { return ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
             return (
                 "ArchiveBehind", "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
