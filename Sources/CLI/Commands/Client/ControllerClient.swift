@@ -68,8 +68,8 @@ struct ControllerClient: Sendable {
     }
 
     func path(_ plural: String, _ name: String? = nil, _ subresource: String? = nil) -> String {
-        // Machines belong to no namespace of a kubeconfig.
-        let isApart = plural == EtcdHost.plural && self.proxy != nil && self.namespace != nil
+        // Hosts serve all namespaces, and are stored in `default`.
+        let isApart = plural == EtcdHost.plural && self.namespace != nil
         return Self.path(plural, name, subresource, namespace: isApart ? "default" : self.namespace)
     }
 
