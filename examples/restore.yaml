@@ -12,7 +12,8 @@ metadata:
 spec:
   clusterRef: orders
   approved: false
-  # The default is the latest point in the cluster's backup store. For point-in-time recovery, add one of:
+  # The default is the newest snapshot: while the cluster has quorum, all later writes are lost.
+  # For point-in-time recovery, add one of:
   # target: {revision: 41}
   # target: {time: 2026-11-22T23:04:05Z}
   # target: {beforeDelete: /orders/2}

@@ -171,7 +171,9 @@ package struct DescribeView {
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
         if status.missedRuns > 0 { lines.append(self.field("Missed", "\(status.missedRuns)", indent: 2)) }
         if let window = status.recoveryWindow {
-            lines.append(self.field("Restorable", "\(window.earliest) to \(window.latest)", indent: 2))
+            // Rounded up, so that the time as printed is in the window.
+            let earliest = min(window.earliest + .nanoseconds(999_999_999), window.latest)
+            lines.append(self.field("Restorable", "\(earliest) to \(window.latest)", indent: 2))
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
             lines.append(self.field("Not archived", "\(lag.revisions) entries, \(lag.seconds) s behind", indent: 2))

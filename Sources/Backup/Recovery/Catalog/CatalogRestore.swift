@@ -241,7 +241,7 @@ struct CatalogRestore {
             return RecoveryError(
                 .unreachable, "", "revision \(revision) was compacted: the oldest restorable revision is \(lowest)")
         }
-        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound) to \($0.upperBound)" }
+        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound.rfc3339) to \($0.upperBound)" }
         let offered =
             windows.isEmpty
             ? "the oldest snapshot is from \(oldest.labels.takenAt)"

@@ -40,7 +40,8 @@ struct DeletionSearch {
             return found
         }
         throw RecoveryError(
-            .unreachable, "", "the sources' history has no deletion of \(KeyText.printable(key))")
+            .unreachable, "",
+            "the sources' history has no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet")
     }
 
     /// Whether entries of a stretch of the log may delete the key.

@@ -49,7 +49,7 @@ struct Restore: ControllerCommand {
         name: .long,
         help: ArgumentHelp(
             "A snapshot, a backup store, or data that an earlier restore moved aside. The default is the cluster's "
-                + "backup store.",
+                + "newest snapshot; with a target or after a quorum loss, its WAL is used too.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
 

@@ -84,6 +84,10 @@ extension Story {
         let report = try await self.waitUntilBackedUp(write.acknowledgedAt).report
         try #require(report.gaps == gaps)
         try #require(try await self.rehearse("--to-revision", "\(write.revision)") == write.revision)
+        // Writes during the outage have no timestamps, and a preview must say that it leaves them out.
+        let preview = try await self.quorate(
+            "restore", Workspace.cluster, "--to-time", write.acknowledgedAt.rfc3339, exitCode: 3)
+        try #require(preview.contains("some may have been written before the target"), "\(preview)")
         try #require(try await self.waitUntilReady().pids == before.pids)
     }
 
