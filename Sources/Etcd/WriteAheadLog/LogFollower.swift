@@ -24,6 +24,12 @@ public struct LogFollower {
     private var file: any DiskFile
     private var offset: Int64 = 0
     private var crc: UInt32?
+    /// Whether the last poll read every record: it stopped neither at its limit nor at bytes that may be damage.
+    package private(set) var isAtEnd = false
+    /// Whether the last read found nothing but free space after its records.
+    private var isTailEmpty = true
+    /// Whether the bytes at `offset` are known to be an unfinished write.
+    private var isTailTorn = false
 
     /// - Parameter index: Where to begin: the first record given is at or before the entry that follows this one.
     public init(_ directory: String, after index: UInt64, disk: any Disk) throws(WALError) {
@@ -40,6 +46,7 @@ public struct LogFollower {
     public mutating func poll(limit: Int = 4 << 20) throws(WALError) -> [Record] {
         var records: [Record] = []
         var read = 0
+        self.isAtEnd = false
         while read < limit {
             // Looked up before reading on: once the next segment has its name, this one has all it will ever have.
             let next = try self.successor()
@@ -47,10 +54,23 @@ public struct LogFollower {
             try self.readOn(into: &records)
             read += Int(self.offset - before)
             if self.offset > before { continue }
-            guard let next else { break }
+            guard let next else {
+                self.isAtEnd = self.isTailEmpty || self.isTailTorn
+                break
+            }
             try self.move(to: next)
         }
         return records
+    }
+
+    /// After a poll that returned nothing, throws if it stopped at damage and not at an unfinished write. That takes a read of
+    /// the whole segment, but only if something follows the last record.
+    package mutating func verifyTail() throws(WALError) {
+        guard !self.isAtEnd else { return }
+        var cursor = LogReader.cursor(self.directory, segments: [self.name], disk: self.disk)
+        while try cursor.nextRecord() != nil {}
+        self.isTailTorn = cursor.place.offset == self.offset
+        self.isAtEnd = self.isTailTorn
     }
 
     private func successor() throws(WALError) -> SegmentName? {
@@ -88,6 +108,8 @@ public struct LogFollower {
             at = record.end
         }
         self.offset += Int64(at)
+        self.isTailEmpty = bytes.isZero(at..<bytes.count)
+        if at > 0 { self.isTailTorn = false }
     }
 
     private func bytes(_ count: Int) throws(WALError) -> [UInt8] {

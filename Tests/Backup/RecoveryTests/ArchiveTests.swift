@@ -301,6 +301,60 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         }
     }
 
+    private static func emptyLog(on disk: SimulatedDisk) throws -> WriteAheadLog {
+        try disk.makeDirectory("/member")
+        return try WriteAheadLog.create(
+            MemberLog.path, metadata: WALMetadata(nodeID: 1, clusterID: 0xabc).encoded(), disk: disk)
+    }
+
+    @Test("An overwritten entry is not archived when a round ends before its replacement")
+    func overwrittenEntry() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let log = try Self.emptyLog(on: disk)
+        // More than one round reads.
+        let stale = (1...5).map { RaftEntry(term: 1, index: $0, data: Array(repeating: 1, count: 1 << 20)) }
+        try log.append(stale, HardState(term: 1, vote: 1, commit: 0))
+        try log.append([RaftEntry(term: 2, index: 1, data: [2])], HardState(term: 2, vote: 1, commit: 0))
+        let archiver = LogArchiver(root: root, cluster: "orders", disk: disk, settings: Self.settings)
+        let commit = LogArchiver.Commit(index: 1, at: Timestamp(seconds: 1), by: 1)
+        let rounds = try (0..<2).map { _ in try archiver.round(following: MemberLog.path, commit: commit, now: commit.time) }
+        #expect(rounds.map { $0.entries.map(\.term) } == [[], [2]] && rounds[0].commit == 1)
+    }
+
+    @Test("Damage in the segment that is being followed is an error, not a quiet WAL")
+    func damagedTail() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let log = try Self.emptyLog(on: disk)
+        let archiver = LogArchiver(root: root, cluster: "orders", disk: disk, settings: Self.settings)
+        _ = try archiver.round(following: MemberLog.path, now: Timestamp(seconds: 1))
+        let end = Int64(log.segmentSize)
+        for index in 1...3 as ClosedRange<UInt64> {
+            let entry = RaftEntry(term: 1, index: index, data: Array(repeating: 1, count: 2000))
+            try log.append([entry], HardState(term: 1, vote: 1, commit: index))
+        }
+        try disk.open("\(MemberLog.path)/\(log.segment)", .readWrite).write([0xff], at: end + 100)
+        #expect(throws: ArchiveError.self) { try archiver.round(following: MemberLog.path, now: Timestamp(seconds: 2)) }
+    }
+
+    @Test("A new archive begins after the member has purged segments that were not read")
+    func overtakenByPurge() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let log = try Self.emptyLog(on: disk)
+        let archiver = LogArchiver(root: root, cluster: "orders", disk: disk, settings: Self.settings)
+        _ = try archiver.round(following: MemberLog.path, now: Timestamp(seconds: 1))
+        for index in 1...3 as ClosedRange<UInt64> {
+            try log.append([RaftEntry(term: 1, index: index, data: [1])], HardState(term: 1, vote: 1, commit: index))
+            try log.append(WALSnapshot(index: index, term: 1))
+            try log.cut()
+        }
+        for name in try LogReader.segments(MemberLog.path, disk: disk).prefix(2) {
+            try disk.remove("\(MemberLog.path)/\(name)")
+        }
+        #expect(throws: ArchiveError.self) { try archiver.round(following: MemberLog.path, now: Timestamp(seconds: 2)) }
+        let progress = try archiver.round(following: MemberLog.path, now: Timestamp(seconds: 3))
+        #expect(progress.base.index == 3 && progress.began?.contains("purged") == true)
+    }
+
     /// What was restored is in the database alone: an archive from the first entry on would promise it, and not have it.
     @Test func theArchiveOfARestoredMemberBeginsWithItsSnapshot() throws {
         let disk = SimulatedDisk(seed: 1)

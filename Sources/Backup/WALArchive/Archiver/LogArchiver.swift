@@ -155,14 +155,21 @@ public final class LogArchiver {
         guard var follower = self.follower, let archive = self.archive else {
             preconditionFailure("attached above")
         }
-        let records = try follower.poll()
+        let records: [LogFollower.Record]
+        do throws(WALError) { records = try follower.poll() } catch {
+            // The member has purged what was not read yet. The next round finds where the archive can continue.
+            if error.code == .missingSegment { self.follower = nil }
+            throw error
+        }
+        if records.isEmpty { try follower.verifyTail() }
         self.follower = follower
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
         let commit = self.isLog(of: commit?.member) ? commit : nil
         let committed: [RaftEntry]
         do throws(CommittedEntries.Break) {
-            committed = try self.entries.add(records, committed: commit?.index ?? 0)
+            // The reported index describes the whole WAL. A part of it may end with entries that later records overwrite.
+            committed = try self.entries.add(records, committed: follower.isAtEnd ? commit?.index ?? 0 : 0)
         } catch {
             // This log does not continue the archive. The next round finds where a new archive can begin.
             self.follower = nil
@@ -180,10 +187,11 @@ public final class LogArchiver {
             throw error
         }
         let caughtUpAt = archive.caughtUpAt
-        if archive.position.index >= self.entries.commit { archive.caughtUpAt = now }
+        let highestCommit = max(self.entries.commit, commit?.index ?? 0)
+        if archive.position.index >= highestCommit { archive.caughtUpAt = now }
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
-            position: archive.position, commit: self.entries.commit, completeUntil: archive.completeUntil, entries: committed,
+            position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
             began: self.began, caughtUpAt: caughtUpAt, isAtEndOfLog: records.isEmpty)
     }
 
@@ -211,6 +219,7 @@ public final class LogArchiver {
             } catch {
                 guard error.code == .missingSegment else { throw error }
                 self.began = "the WAL was purged beyond entry \(end), where the archive ends"
+                self.archive = nil
                 try archive?.close()
                 archive = nil
             }

@@ -260,7 +260,7 @@ extension DecisionBuilder {
             )
         }
         // A restore moves the WAL aside that the old cluster's archiver was reading.
-        let isSuperseded = self.operation?.type == .restore && archive.clusterID != self.status.clusterID
+        let isSuperseded = self.operation?.type == .restore && !["", self.status.clusterID].contains(archive.clusterID)
         if let failure = archive.failure, !isSuperseded { return ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
             return (

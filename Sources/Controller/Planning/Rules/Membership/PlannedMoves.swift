@@ -75,8 +75,9 @@ extension DecisionBuilder {
         if let new, new.entry == nil, !move.allows(host: new.host, zone: self.location(of: new.host, in: .zone)) {
             return false
         }
-        if self.changesEngine, new?.isRunning != true { return false }
-        if new?.isRunning != true, let start = self.operation?.startedAt, self.now - start > Self.moveStartTimeout {
+        let hasStarted = new?.isRunning == true || new?.process?.data == .present
+        if self.changesEngine, !hasStarted { return false }
+        if !hasStarted, let start = self.operation?.startedAt, self.now - start > Self.moveStartTimeout {
             self.status.moveAttempts = Self.maxMoveAttempts
             return false
         }
