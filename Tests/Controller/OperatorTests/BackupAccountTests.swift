@@ -219,6 +219,13 @@ struct BackupAccountTests {
         #expect(behind.stored?.earliest == behind.window?.earliest && behind.stored?.latest.seconds == now.seconds - 40)
         #expect(behind.unsent == UnsentLog(revisions: 7, seconds: 30))
 
+        // A backlog is marked with the time at which it is archived.
+        var marked = input
+        var segment = SegmentSummary(directory: "s3://etcd/archive/a", name: "0.wal", clusterID: id, after: 0, last: first + 5)
+        segment.times = snapshot.labels.takenAt...now
+        marked.observed.archives.segments = [segment]
+        #expect(BackupAccount.report(marked).stored?.latest.seconds == now.seconds - 40)
+
         archive.position.index = first + 12
         (archive.completeUntil, archive.lacksSince) = (now, nil)
         input.observed.archive = archive

@@ -296,11 +296,19 @@ extension DecisionBuilder {
             let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty })
         else { return nil }
         guard let base = range.snapshots.first,
-            let latest = range.windows.last?.upperBound ?? range.segments.last?.times?.upperBound
+            let lastMark = range.windows.last?.upperBound ?? range.segments.last?.times?.upperBound
         else { return nil }
         // After an interruption nothing can be restored from the newest archive until a snapshot is taken.
         guard timeline.gaps.last(where: { $0.after >= range.last })?.cause != .notArchived else { return nil }
         let earliest = max(timeline.time(of: base), range.windows.last?.lowerBound ?? timeline.time(of: base))
+        let latest = self.completelyStored(until: lastMark)
         return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
+    }
+
+    /// Limits a time mark to when the store is known to have every committed write. A mark dates the entries before it, but
+    /// later ones may have been committed by then too.
+    func completelyStored(until mark: Timestamp) -> Timestamp {
+        guard let archive = self.input.observed.archive, archive.clusterID == self.status.clusterID else { return mark }
+        return min(mark, archive.completeUntil ?? mark)
     }
 }

@@ -167,7 +167,8 @@ package enum BackupAccount {
         }
         report.window = window
         guard ClusterPaths(builder.cluster).isMirrored else { return }
-        var ends = self.stored(builder).timelines.flatMap(\.windows).map { Timestamp(seconds: $0.upperBound.seconds) }
+        var ends = self.stored(builder).timelines.flatMap(\.windows)
+            .map { Timestamp(seconds: builder.completelyStored(until: $0.upperBound).seconds) }
         // While the bucket cannot be listed, what the status said of it last still holds.
         ends += builder.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
         guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
