@@ -5,6 +5,7 @@ internal import Testing
 struct InstallAgentTests {
     /// Installs twice, as a restarted init container does. Then runs the copy as PID 1 of an otherwise empty root.
     private static let script = """
+        unset SWIFT_BACKTRACE
         exec 3<"$1"
         mount -t tmpfs -o mode=755 agent /mnt
         /proc/self/fd/3 install-agent /mnt/agent
