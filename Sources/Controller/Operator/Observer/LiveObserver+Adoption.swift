@@ -86,6 +86,17 @@ extension LiveObserver {
         return seen
     }
 
+    /// A member that asks for a user is reachable, so its login gets more time than a probe: on a busy host, or with a high
+    /// `--bcrypt-cost`, checking the password takes seconds. A preview has no later observation that could use the token.
+    private func status(ofAdopted endpoint: String) async throws(EtcdError) -> StatusResponse {
+        do throws(EtcdError) {
+            return try await self.connect([endpoint], timeout: Self.probeTimeout).status()
+        } catch {
+            guard error.needsUser else { throw error }
+            return try await self.connect([endpoint], timeout: .seconds(5)).status()
+        }
+    }
+
     /// Asks each endpoint once, side by side.
     /// - Parameter adoption: What to show those that the spec does not name.
     private func ask(_ endpoints: [String], _ adoption: Adoption? = nil) async -> [Response] {
@@ -94,8 +105,7 @@ extension LiveObserver {
             for endpoint in endpoints {
                 group.addTask {
                     do throws(EtcdError) {
-                        let status = try await self.connect([endpoint], timeout: Self.probeTimeout).status()
-                        return Response(endpoint: endpoint, status: status)
+                        return Response(endpoint: endpoint, status: try await self.status(ofAdopted: endpoint))
                     } catch {
                         let message = error.description
                         return Response(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(message) : message)
