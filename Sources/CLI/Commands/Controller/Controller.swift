@@ -29,6 +29,8 @@ enum Controller {
         // Fixed thresholds. Otherwise glibc raises them to the size of an upload's parts, and keeps freed parts in every arena.
         mallopt(M_MMAP_THRESHOLD, 2 << 20)
         mallopt(M_TRIM_THRESHOLD, 4 << 20)
+        // Each arena keeps its freed memory, and by default there are eight for each core.
+        mallopt(M_ARENA_MAX, 4)
         let (clock, disk) = (SystemClock(), RealDisk())
         let isLive = options.logFormat == nil && Terminal.standardOutput().isTerminal
         let log = self.logger(options, isLive: isLive, clock: clock)
