@@ -89,7 +89,7 @@ package enum BackupsView {
         }
         return ["\(head), except for these gaps:"]
             + runs.map { gap, count in
-                let rest = count == 0 ? "" : ", where there is only \(Human.count(count, "snapshot"))"
+                let rest = count == 0 ? "" : ", where there \(count == 1 ? "is" : "are") only \(Human.count(count, "snapshot"))"
                 return "  \(gap.earliest) to \(gap.latest)\(rest)"
             }
     }

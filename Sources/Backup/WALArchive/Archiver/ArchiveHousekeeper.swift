@@ -106,7 +106,8 @@ final class ArchiveHousekeeper {
                 self.retained = kept
                 self.isRetentionDue = isRefused
             }
-            guard let index, index <= end.index, self.findings?.mark == nil else { return }
+            // An archive that began after the snapshot, as at a handover, would date it by its own first mark.
+            guard let index, end.location.base <= index, index <= end.index, self.findings?.mark == nil else { return }
             self.findings?.mark = try directory.proof(of: index).map { TimeMark(index: index, time: $0.time) }
         }
     }

@@ -75,14 +75,14 @@ extension Story {
 
     func restartController() async throws {
         let before = try await self.waitUntilReady()
-        let gaps = try await self.backups().gaps
+        try #require(try await self.backups().gaps == [])
         try await self.deployment.killController()
         for _ in 0..<10 { try await self.clients.nextWrite() }
         let write = try await self.clients.nextWrite()
         try await self.deployment.startController()
         try await self.waitForController()
         let report = try await self.waitUntilBackedUp(write.acknowledgedAt).report
-        try #require(report.gaps == gaps)
+        try #require(report.gaps == [])
         try #require(try await self.rehearse("--to-revision", "\(write.revision)") == write.revision)
         // Writes during the outage have no timestamps, and a preview must say that it leaves them out.
         let preview = try await self.quorate(
