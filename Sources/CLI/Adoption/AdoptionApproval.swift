@@ -1,3 +1,4 @@
+internal import ClusterState
 package import Domain
 internal import Planning
 package import Resources

@@ -184,7 +184,7 @@ struct ArchiveHousekeepingTests {
         for isHeld in [false, true] {
             input.observed.isBackupStoreHeld = isHeld
             var builder = DecisionBuilder(input)
-            #expect((builder.removeSnapshots() == nil) == isHeld)
+            #expect((builder.backups { $0.removeSnapshots() } == nil) == isHeld)
         }
     }
 }

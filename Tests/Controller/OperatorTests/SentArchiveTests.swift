@@ -506,12 +506,12 @@ struct SentArchiveTests {
         archive.spool = SpooledLog(clusterID: id, position: position, completeUntil: input.now)
         input.observed.archive = archive
         var builder = DecisionBuilder(input)
-        builder.measureArchive()
+        builder.backups { $0.measureArchive() }
         #expect(builder.status.backup.recoveryWindow?.latest == input.now - .seconds(300))
         #expect(builder.restorableWindow?.latest == input.now)
         input.observed.archive?.spool?.clusterID = "another"
         builder = DecisionBuilder(input)
-        builder.measureArchive()
+        builder.backups { $0.measureArchive() }
         #expect(builder.restorableWindow?.latest == input.now - .seconds(300))
     }
 }

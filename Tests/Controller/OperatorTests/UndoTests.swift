@@ -175,12 +175,12 @@ struct UndoTests {
         var input = play.input
         input.now = play.now + .seconds(8 * 86_400)
         var builder = DecisionBuilder(input)
-        #expect(builder.clearRemoved()?.action?.name == "ClearRemoved")
+        #expect(builder.membership { $0.clearRemoved() }?.action?.name == "ClearRemoved")
         var plan = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
         plan.spec.source.from = "file://\(play.model.removed[0].path)/data"
         input.requests.restores = [plan]
         builder = DecisionBuilder(input)
-        #expect(builder.clearRemoved() == nil)
+        #expect(builder.membership { $0.clearRemoved() } == nil)
     }
 
     @Test("A condition says when what was moved aside takes much, and more than the members' data; it names the field")

@@ -19,6 +19,7 @@ extension LiveExecutor {
     public func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
+        try ClusterMode(cluster.status).check(action)
         do {
             if action == .deleteData || action == .forget { try await self.flushArchive(of: cluster, before: action) }
             if try await self.changeCertificates(action, of: cluster) { return .done }

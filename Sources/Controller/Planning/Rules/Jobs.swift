@@ -20,16 +20,12 @@ extension DecisionBuilder {
                 self.cancelJob(kind)
                 let message = "cancelled after \(job.idleTime.components.seconds) s without progress"
                 let error = ActionError(action: action.description, reason: ActionError.stalled, message: message)
-                self.memory.record(error, of: action, at: self.now)
+                self.recordFailure(error, of: action)
                 self.event("\(action.name)Failed", "\(action.description): \(message)", .warning)
             } else {
                 self.showProgress(of: job, kind)
             }
         }
-    }
-
-    mutating func cancelJob(_ kind: JobKind) {
-        if self.jobs.removeValue(forKey: kind) != nil { self.cancelledJobs.insert(kind) }
     }
 
     /// Whether the request or state that a job was started for still exists.
@@ -84,38 +80,34 @@ extension DecisionBuilder {
         }
         let text = job.status(as: kind).message
         guard !text.isEmpty else { return }
-        switch job.action {
-        case .takeSnapshot(let name, let labels, _):
-            let message = "\(text), from \(labels.member)"
-            guard var request = self.openSnapshots.first(where: { $0.metadata.name == name }), request.status.message != message
-            else { return }
-            request.status.message = message
-            self.write(request)
-        case .resolveTarget(let question): self.show(text, onRestore: question.asker)
-        default: self.show(text, onRestore: self.restoration?.request)
+        if kind == .snapshot {
+            self.backups { $0.showProgress(text, of: job.action) }
+        } else {
+            self.restore { $0.showProgress(text, of: job.action) }
         }
     }
+}
 
-    private mutating func show(_ message: String, onRestore name: String?) {
-        guard let restore = self.openRestores.first(where: { $0.metadata.name == name }), restore.status.message != message
-        else { return }
-        self.write(restore, restore.status.phase, message)
-    }
-
-    // MARK: Conflicts
-
-    /// Cancels the jobs that are in the way of an action, unless one of them must finish first.
-    /// - Returns: The job that the action has to wait for; nil if it may be carried out.
-    mutating func resolveConflicts(of action: Action) -> Job? {
-        let conflicts = JobKind.allCases.compactMap { kind in
-            self.jobs[kind].flatMap { self.conflicts(action, with: $0.action) ? (kind: kind, job: $0) : nil }
+extension RestoreRules {
+    mutating func awaitRestoredData() -> RuleResult? {
+        guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
+        if self.cluster.metadata.deletionTimestamp != nil {
+            self.block("Delete", "the restored member's data is being written", until: "it completes", isTransient: true)
         }
-        if let conflict = conflicts.first(where: { !self.preempts(action, $0.job.action) }) { return conflict.job }
-        for conflict in conflicts { self.cancelJob(conflict.kind) }
-        return nil
+        return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
     }
+}
 
-    private func conflicts(_ action: Action, with job: Action) -> Bool {
+extension MaintenanceRules {
+    mutating func awaitDefragmentation() -> RuleResult? {
+        self.memberHoldingUpQuorum.map {
+            self.wait("\($0) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
+        }
+    }
+}
+
+extension RuleContext {
+    func conflicts(_ action: Action, with job: Action) -> Bool {
         if action.jobKind == job.jobKind { return true }
         let id = action.id
         switch job {
@@ -133,7 +125,7 @@ extension DecisionBuilder {
     }
 
     /// Whether an action is more urgent than the job that it conflicts with. A cancelled job is started again later.
-    private func preempts(_ action: Action, _ job: Action) -> Bool {
+    func preempts(_ action: Action, _ job: Action) -> Bool {
         switch (action, job) {
         case (.takeSnapshot, _): false
         case (_, .takeSnapshot(_, let labels, _)):
@@ -150,22 +142,6 @@ extension DecisionBuilder {
     }
 
     private var hasSpaceAlarm: Bool { self.input.observed.alarms?.contains { $0.alarm == .noSpace } ?? false }
-
-    // MARK: Rules
-
-    mutating func awaitRestoredData() -> RuleResult? {
-        guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
-        if self.cluster.metadata.deletionTimestamp != nil {
-            self.block("Delete", "the restored member's data is being written", until: "it completes", isTransient: true)
-        }
-        return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
-    }
-
-    mutating func awaitDefragmentation() -> RuleResult? {
-        self.memberHoldingUpQuorum.map {
-            self.wait("\($0) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
-        }
-    }
 
     /// The member that is being defragmented, if the cluster lacks only that member to serve.
     var memberHoldingUpQuorum: String? {

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Resources
 
 extension Conditions {
@@ -17,7 +18,7 @@ extension Conditions {
                 "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
                 "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
         }
-        if let kept = self.status.blocked.first(where: { $0.action == DecisionBuilder.finishAdoption }) {
+        if let kept = self.status.blocked.first(where: { $0.action == MembershipRules.finishAdoption }) {
             return self.make("Adopting", .true, "WaitingForClients", "\(kept.reason). It continues when: \(kept.unblockedWhen)")
         }
         guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }

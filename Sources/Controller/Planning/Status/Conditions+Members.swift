@@ -158,13 +158,23 @@ extension Conditions {
 extension Conditions {
     /// There only while a member's data is gone.
     func dataLost() -> [Condition] {
-        self.builder.loss.map { [self.make(DecisionBuilder.dataLost, .true, $0.reason, $0.message)] } ?? []
+        self.builder.loss.map { [self.make(MembershipRules.dataLost, .true, $0.reason, $0.message)] } ?? []
     }
 }
 
-extension DecisionBuilder {
+extension MembershipRules {
     fileprivate static let dataLost = "DataLost"
-    static let lostData = "its data directory is lost"
+
+    /// Warns once of data that is gone; the condition stays for as long.
+    mutating func reportLoss() {
+        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.dataLost }
+        guard !isKnown, let loss = self.loss else { return }
+        self.event("DataLost", loss.message, .warning)
+    }
+}
+
+extension RuleContext {
+    static var lostData: String { "its data directory is lost" }
 
     /// Whether a voter that is in step has its data on a disk.
     var hasCopy: Bool { self.view.voters.contains { $0.isHealthy && ($0.isAdopted || $0.process?.data == .present) } }
@@ -181,12 +191,5 @@ extension DecisionBuilder {
             "LastCopy",
             "\(gone) The data is no longer on any disk, and will be lost when the processes that still serve it exit."
         )
-    }
-
-    /// Warns once of data that is gone; the condition stays for as long.
-    mutating func reportLoss() {
-        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.dataLost }
-        guard !isKnown, let loss = self.loss else { return }
-        self.event("DataLost", loss.message, .warning)
     }
 }

@@ -5,13 +5,13 @@ internal import Runtimes
 extension Conditions {
     /// There only while members run a release of etcd that may lose entries. The cluster is well all the same, so it is True.
     func updateAdvised() -> Condition? {
-        DecisionBuilder.entryLoss(self.status.members).map {
-            self.make(DecisionBuilder.updateAdvised, .true, "EtcdMayLoseEntries", $0)
+        MembershipRules.entryLoss(self.status.members).map {
+            self.make(MembershipRules.updateAdvised, .true, "EtcdMayLoseEntries", $0)
         }
     }
 }
 
-extension DecisionBuilder {
+extension MembershipRules {
     fileprivate static let updateAdvised = "UpdateAdvised"
 
     /// Warns once of a release that may lose entries; the condition stays.

@@ -17,10 +17,34 @@ extension Conditions {
     }
 }
 
-extension DecisionBuilder {
-    fileprivate static let storageAdvised = "StorageAdvised"
+extension MembershipRules {
 
+    /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
+    mutating func reportVolumes() {
+        if let failure = self.input.observed.volumes?.clientServiceFailure {
+            self.block("Update the client Service", failure, until: "Kubernetes accepts spec.runtime.kubernetes.clientService")
+        }
+        for request in WaitingClaim.Request.allCases {
+            guard let refusal = self.refusal(of: request) else { continue }
+            if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue && !$0.goesOnByItself }) {
+                self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
+            }
+            self.block(request.rawValue, refusal.reason, until: refusal.until)
+        }
+        if self.sizeRefusal == nil, let claim = self.input.observed.volumes?.resizing.first {
+            self.block(claim.wish.rawValue, claim.reason, until: claim.remedy, isTransient: true)
+        }
+        if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
+            self.event(advice.reason, advice.message, .warning)
+        }
+    }
+}
+
+extension RuleContext {
     fileprivate var knowsStorageClasses: Bool { self.input.observed.volumes?.classes != nil }
+
+    fileprivate static var storageAdvised: String { "StorageAdvised" }
+
     fileprivate var knownStorageAdvice: Condition? {
         self.cluster.status.conditions.first { $0.type == Self.storageAdvised }
     }
@@ -42,26 +66,6 @@ extension DecisionBuilder {
         guard let first = claims.first else { return nil }
         let others = claims.dropFirst().map(\.name).joined(separator: ", ")
         return (others.isEmpty ? first.reason : "\(first.reason) (also \(others))", first.remedy)
-    }
-
-    /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
-    mutating func reportVolumes() {
-        if let failure = self.input.observed.volumes?.clientServiceFailure {
-            self.block("Update the client Service", failure, until: "Kubernetes accepts spec.runtime.kubernetes.clientService")
-        }
-        for request in WaitingClaim.Request.allCases {
-            guard let refusal = self.refusal(of: request) else { continue }
-            if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue && !$0.goesOnByItself }) {
-                self.event("ClaimRefused", "\(refusal.reason). It continues when: \(refusal.until)", .warning)
-            }
-            self.block(request.rawValue, refusal.reason, until: refusal.until)
-        }
-        if self.sizeRefusal == nil, let claim = self.input.observed.volumes?.resizing.first {
-            self.block(claim.wish.rawValue, claim.reason, until: claim.remedy, isTransient: true)
-        }
-        if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
-            self.event(advice.reason, advice.message, .warning)
-        }
     }
 
     /// What is to be said of the claims' storage classes; nil where there is nothing.

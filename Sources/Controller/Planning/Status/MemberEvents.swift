@@ -1,14 +1,14 @@
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Tells of processes that ended without the controller's wish, and of members that run again.
     mutating func reportProcesses() {
-        self.memory.vanished.formIntersection(self.view.members.map(\.name))
+        self.state.vanished.formIntersection(self.view.members.map(\.name))
         for member in self.view.members {
             guard let process = member.process, let previous = member.previous, !member.isUnreachable else { continue }
             if process.pid != nil {
-                self.memory.vanished.remove(member.name)
+                self.state.vanished.remove(member.name)
                 // One that never ran has no engine yet, and is told of as a new member.
                 if previous.pid == nil, !previous.engine.isEmpty {
                     self.event("MemberStarted", "\(member.name) is running again.")
@@ -17,12 +17,12 @@ extension DecisionBuilder {
             }
             // etcd has a member end that it does not list any more.
             if self.view.membershipKnown, member.entry == nil {
-                self.memory.vanished.remove(member.name)
+                self.state.vanished.remove(member.name)
                 continue
             }
             // How it ended may show a moment later.
-            if previous.pid != nil { self.memory.vanished.insert(member.name) }
-            guard let ending = process.ending, self.memory.vanished.remove(member.name) != nil else { continue }
+            if previous.pid != nil { self.state.vanished.insert(member.name) }
+            guard let ending = process.ending, self.state.vanished.remove(member.name) != nil else { continue }
             let time = ending.ranFor.map { " It had run for \($0.roundedText)." } ?? ""
             let message = process.lastOutput.map { $0.prefix(500) } ?? "the exit status is unknown"
             self.event(

@@ -10,7 +10,7 @@ package enum BackupAccount {
     /// - Parameter input: What `decide` would be given now.
     package static func report(_ input: DecisionInput) -> BackupReport {
         var builder = DecisionBuilder(self.withoutSpool(input))
-        builder.measureArchive()
+        builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
         guard let listing = input.observed.snapshots else {
             report.notes = [builder.unreadableStore]
@@ -203,7 +203,7 @@ package enum BackupAccount {
     }
 }
 
-extension DecisionBuilder {
+extension RuleContext {
     /// What of the log has not arrived in the bucket yet.
     fileprivate var unsentLog: UnsentLog? {
         guard let archive = self.input.observed.archive, let spool = archive.spool else { return nil }

@@ -2,8 +2,16 @@ internal import Backups
 internal import ClusterState
 internal import Resources
 
-extension DecisionBuilder {
-    static let predecessorCondition = "PredecessorBackups"
+extension BackupRules {
+    /// Warns once that the backup store has a predecessor's snapshots.
+    mutating func reportPredecessors() {
+        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.predecessorCondition }
+        if !isKnown, let notice = self.predecessorNotice { self.event(Self.predecessorCondition, notice, .warning) }
+    }
+}
+
+extension RuleContext {
+    static var predecessorCondition: String { "PredecessorBackups" }
 
     var lineage: SnapshotLineage { SnapshotLineage(self.cluster, self.status, self.input.observed.snapshots) }
 
@@ -13,11 +21,5 @@ extension DecisionBuilder {
         guard count > 0 else { return nil }
         return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(self.name), whose data this cluster "
             + "may not have. If that data is not needed, run: quorate backups \(self.name) --remove-predecessors"
-    }
-
-    /// Warns once that the backup store has a predecessor's snapshots.
-    mutating func reportPredecessors() {
-        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.predecessorCondition }
-        if !isKnown, let notice = self.predecessorNotice { self.event(Self.predecessorCondition, notice, .warning) }
     }
 }

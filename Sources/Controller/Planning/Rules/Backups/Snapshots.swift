@@ -5,7 +5,7 @@ internal import EtcdWire
 internal import Platform
 internal import Resources
 
-extension DecisionBuilder {
+extension BackupRules {
     /// Takes the first snapshot of a cluster that has none to restore from.
     mutating func takeFirstSnapshot() -> RuleResult? {
         self.lacksBase ? self.takeWantedSnapshots() : nil
@@ -17,6 +17,7 @@ extension DecisionBuilder {
 
     /// Takes the snapshots that were asked for, and asks for those that are due.
     private mutating func takeWantedSnapshots() -> RuleResult? {
+        guard self.ownsStore else { return nil }
         if let running = self.jobs[.snapshot]?.action {
             for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
                 self.block(
@@ -32,18 +33,10 @@ extension DecisionBuilder {
             return nil
         }
         guard let rules = self.zone(backup.timeZone, of: "spec.backup", toDo: "Snapshot") else {
-            self.status.backup.nextScheduledTime = nil
+            self.state.backup.nextScheduledTime = nil
             return nil
         }
         return self.requestDueSnapshot(backup.schedule, rules)
-    }
-
-    /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
-    /// snapshot, whatever the archive holds.
-    var lacksBase: Bool {
-        guard let listing = self.input.observed.snapshots, let id = self.status.clusterID else { return false }
-        if listing.snapshots.contains(where: { $0.labels.clusterID == id }) { return false }
-        return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
     }
 
     var openSnapshots: [EtcdSnapshot] {
@@ -65,7 +58,7 @@ extension DecisionBuilder {
             snapshot.status.message = ""
             snapshot.status.completedAt = snapshot.status.completedAt ?? self.now
             self.write(snapshot)
-            self.status.backup.lastFailure = nil
+            self.state.backup.lastFailure = nil
             self.event(
                 "SnapshotSucceeded", "\(manifest.name): revision \(manifest.contents.revision), \(manifest.sizeBytes) bytes.")
         }
@@ -101,9 +94,9 @@ extension DecisionBuilder {
             pending.status.message = failure.message
             pending.status.completedAt = self.now
             self.write(pending)
-            self.status.backup.lastFailure = "\(pending.metadata.name): \(failure.message)"
-            self.status.backup.failedSnapshots &+= 1
-            self.memory.failures[action.retryID] = nil
+            self.state.backup.lastFailure = "\(pending.metadata.name): \(failure.message)"
+            self.state.backup.failedSnapshots &+= 1
+            self.forgetFailure(of: action)
             self.event("SnapshotFailed", "\(pending.metadata.name): \(failure.message)", .warning)
             return self.wait("Snapshot \(pending.metadata.name) failed.")
         }
@@ -119,15 +112,6 @@ extension DecisionBuilder {
             action,
             why: "Snapshot \(pending.metadata.name) was requested; \(source.name) is the cheapest member to read it from.",
             yielding: true)
-    }
-
-    func snapshotLabels(member: String) -> SnapshotLabels {
-        var labels = SnapshotLabels(
-            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
-            takenAt: self.now)
-        labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
-        labels.completedRestores = self.status.completedRestores
-        return labels
     }
 
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
@@ -148,8 +132,8 @@ extension DecisionBuilder {
     private mutating func requestDueSnapshot(_ schedule: String?, _ rules: ZoneRules) -> RuleResult? {
         guard let due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
         guard self.view.isQuorate else { return nil }
-        self.status.backup.missedRuns += due.missed
-        self.status.backup.lastScheduledTime = due.time
+        self.state.backup.missedRuns += due.missed
+        self.state.backup.lastScheduledTime = due.time
         var snapshot = EtcdSnapshot(
             metadata: ObjectMeta(name: self.scheduledName(due.time)),
             spec: EtcdSnapshotSpec(clusterRef: self.name))
@@ -190,38 +174,13 @@ extension DecisionBuilder {
             due = last
             next = cron.next(after: last, in: rules)
         }
-        self.status.backup.nextScheduledTime = next
+        self.state.backup.nextScheduledTime = next
         return due.map { ($0, missed) }
-    }
-
-    /// The rules of a schedule's time zone. Nil when this machine does not know the zone: then the schedule waits, rather than
-    /// run at wrong times.
-    mutating func zone(_ name: String?, of field: String, toDo action: String) -> ZoneRules? {
-        guard let name else { return .utc }
-        if let rules = self.input.zones[name] { return rules }
-        self.block(
-            action, "\(field).timeZone: this host does not have the time zone \(name)",
-            until: "the spec names a known time zone, or tzdata is installed")
-        return nil
-    }
-
-    /// The time zones of schedules that this machine does not know, with their fields.
-    var unknownZones: [String] {
-        let backup = self.spec.backup.map { ("spec.backup", $0.schedule ?? $0.verification?.schedule, $0.timeZone) }
-        let defragmentation = self.spec.maintenance.defragmentation.map {
-            ("spec.maintenance.defragmentation", $0.schedule, $0.timeZone)
-        }
-        return [backup, defragmentation].compactMap { rule in
-            guard let (field, schedule, zone) = rule, schedule != nil, let zone, self.input.zones[zone] == nil else {
-                return nil
-            }
-            return "\(field).timeZone (\(zone))"
-        }
     }
 
     /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
     mutating func removeSnapshots() -> RuleResult? {
-        guard let backup = self.spec.backup, self.input.observed.snapshots != nil,
+        guard let backup = self.spec.backup, self.input.observed.snapshots != nil, self.ownsStore,
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
@@ -250,5 +209,24 @@ extension DecisionBuilder {
             ? "The retention policy keeps \(verdicts.count - old.count) other snapshots."
             : "The removal of a predecessor's backups was requested."
         return self.act(.removeSnapshots(old), why: why, yielding: true)
+    }
+}
+
+extension RuleContext {
+    /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
+    /// snapshot, whatever the archive holds.
+    var lacksBase: Bool {
+        guard let listing = self.input.observed.snapshots, let id = self.status.clusterID else { return false }
+        if listing.snapshots.contains(where: { $0.labels.clusterID == id }) { return false }
+        return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
+    }
+
+    func snapshotLabels(member: String) -> SnapshotLabels {
+        var labels = SnapshotLabels(
+            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
+            takenAt: self.now)
+        labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
+        labels.completedRestores = self.status.completedRestores
+        return labels
     }
 }

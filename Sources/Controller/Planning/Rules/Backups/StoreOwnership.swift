@@ -6,13 +6,7 @@ internal import Runtimes
 
 // What a cluster does about a backup store that belongs to another cluster of its name, or to another controller.
 
-extension DecisionBuilder {
-    /// The reason and message of a condition.
-    typealias StoreNotice = (reason: String, message: String)
-
-    /// Whether snapshots may be taken and removed, as far as the last listing shows.
-    var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil }
-
+extension BackupRules {
     /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
     /// same name. Clients would take the empty cluster for their data.
     mutating func waitForBackupStore() -> RuleResult? {
@@ -20,6 +14,31 @@ extension DecisionBuilder {
         self.block("Bootstrap", wait.why, until: wait.until)
         return self.wait("\(self.name) will not start empty: \(wait.why).", for: Self.steadyInterval)
     }
+
+    /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
+    mutating func reportStoreOwnership() {
+        guard self.cluster.metadata.deletionTimestamp == nil, let problem = self.ownershipProblem else { return }
+        if self.cluster.status.conditions.first(where: { $0.type == "BackupReady" })?.reason != problem.reason {
+            self.event(problem.reason, problem.message, .warning)
+        }
+        let ended = Set(self.snapshotWrites.map(\.metadata.name))
+        for var snapshot in self.input.requests.snapshots where !ended.contains(snapshot.metadata.name) {
+            self.block("Snapshot \(snapshot.metadata.name)", problem.message, until: "the cluster owns its backup store")
+            guard snapshot.status.message != problem.message else { continue }
+            snapshot.status.phase = .pending
+            snapshot.status.reason = EtcdSnapshotStatus.refusedByStore
+            snapshot.status.message = problem.message
+            self.write(snapshot)
+        }
+    }
+}
+
+extension RuleContext {
+    /// The reason and message of a condition.
+    typealias StoreNotice = (reason: String, message: String)
+
+    /// Whether snapshots may be taken and removed, as far as the last listing shows.
+    var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
     var emptyStartNotice: StoreNotice? {
@@ -40,7 +59,7 @@ extension DecisionBuilder {
         self.input.observed.storeTrouble.map { $0.error.code == .unavailable && $0.error.isLasting } ?? false
     }
 
-    private var emptyStartObstacle: (why: String, until: String)? {
+    var emptyStartObstacle: (why: String, until: String)? {
         guard self.spec.backup != nil, self.wouldStartEmpty else { return nil }
         let observed = self.input.observed
         var failure = self.isBucketMissing ? nil : observed.backupFailure
@@ -100,27 +119,6 @@ extension DecisionBuilder {
         case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
         case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
         case .unknown: return ("StoreOwnerUnknown", stopped)
-        }
-    }
-
-    /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
-    mutating func reportStoreOwnership() {
-        guard self.cluster.metadata.deletionTimestamp == nil, let problem = self.ownershipProblem else { return }
-        if self.cluster.status.conditions.first(where: { $0.type == "BackupReady" })?.reason != problem.reason {
-            self.event(problem.reason, problem.message, .warning)
-        }
-        // The lost cluster's backups are not this cluster's. Restoring one snapshot by name instead would omit the WAL archive.
-        for restore in self.openRestores where restore.spec.source.from == nil && self.emptyStartObstacle != nil {
-            self.write(restore, .failed, problem.message)
-        }
-        let ended = Set(self.snapshotWrites.map(\.metadata.name))
-        for var snapshot in self.input.requests.snapshots where !ended.contains(snapshot.metadata.name) {
-            self.block("Snapshot \(snapshot.metadata.name)", problem.message, until: "the cluster owns its backup store")
-            guard snapshot.status.message != problem.message else { continue }
-            snapshot.status.phase = .pending
-            snapshot.status.reason = EtcdSnapshotStatus.refusedByStore
-            snapshot.status.message = problem.message
-            self.write(snapshot)
         }
     }
 }

@@ -4,7 +4,7 @@ internal import Platform
 internal import Resources
 
 /// Snapshots are put to the proof by a schedule: most often the newest, and each older one in its turn.
-extension DecisionBuilder {
+extension BackupRules {
     /// Of so many proofs by the schedule one is of an older snapshot, where the newest is always a new one.
     private static let olderEach: Int64 = 4
     /// More proofs are not kept in the status.
@@ -17,7 +17,7 @@ extension DecisionBuilder {
     /// Takes down what came of the proof that was under way.
     mutating func followVerification() {
         guard self.spec.backup?.verification != nil else {
-            self.status.backup.verification = nil
+            self.state.backup.verification = nil
             return
         }
         var known = self.status.backup.verification ?? VerificationStatus()
@@ -39,8 +39,8 @@ extension DecisionBuilder {
             }
         }
         let isNew = known.proofs != self.status.backup.verification?.proofs ?? []
-        self.status.backup.verification = known
-        if isNew { self.catalog = BackupCatalog(self.input.observed, self.status) }
+        self.state.backup.verification = known
+        if isNew { self.state.catalog = BackupCatalog(self.input.observed, self.status) }
     }
 
     /// Tells of a proof, and asks for a new snapshot where one is damaged.
@@ -85,7 +85,7 @@ extension DecisionBuilder {
         guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
         guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
             // Somebody has removed it.
-            self.status.backup.verification?.underWay = nil
+            self.state.backup.verification?.underWay = nil
             return nil
         }
         return self.act(
@@ -96,7 +96,7 @@ extension DecisionBuilder {
 
     private mutating func requestVerification(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest]) {
         guard var known = self.status.backup.verification, known.underWay == nil, let newest = snapshots.last else { return }
-        defer { self.status.backup.verification = known }
+        defer { self.state.backup.verification = known }
         if let damage = known.damage, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
             known.underWay = VerificationStatus.Order(snapshot: newest.name, since: self.now)
             return

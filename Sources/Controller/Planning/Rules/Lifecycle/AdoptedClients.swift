@@ -17,7 +17,7 @@ extension AdoptionStatus {
     }
 }
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// See ``AdoptionStatus/clientsLeftWords``.
     var clientsLeft: String? { self.status.adoption?.remainingClientsMessage }
 
@@ -64,7 +64,7 @@ extension DecisionBuilder {
             }
         }
         if let left = seen.clientsLeft { adoption.clientsLeft = left }
-        self.status.adoption = adoption
+        self.state.adoption = adoption
     }
 
     /// - Parameter member: The last old one, which is about to be removed.

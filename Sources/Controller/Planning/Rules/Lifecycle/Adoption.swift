@@ -2,20 +2,12 @@ internal import ClusterState
 internal import Domain
 internal import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 internal import Runtimes
 
 // A running cluster becomes this one: members of ours join it, and its own leave, one at a time. Its members are members like
 // others, without a process of ours. Nothing is changed before somebody approved it by the cluster's id, and until the first
 // old member left, all of it can be undone.
-
-extension EtcdClusterStatus {
-    /// The adoption that is under way; nil before it was approved and once it is over.
-    package var activeAdoption: AdoptionStatus? {
-        guard self.clusterID != nil, let adoption = self.adoption else { return nil }
-        return adoption.completedAt == nil && adoption.withdrawnAt == nil ? adoption : nil
-    }
-}
 
 extension DecisionInput {
     var adoption: AdoptionStatus? { self.cluster.status.activeAdoption }
@@ -56,12 +48,7 @@ extension ClusterView {
 
 // MARK: Looking, and beginning
 
-extension DecisionBuilder {
-    /// The name of what waits, in `status.blocked`.
-    static let takeOver = "Take over"
-
-    var isAdopting: Bool { self.status.activeAdoption != nil }
-
+extension MembershipRules {
     /// Looks at the cluster that the spec names, and begins to take it over once that is approved.
     mutating func adopt() -> RuleResult? {
         guard !self.isAdopting else {
@@ -113,7 +100,9 @@ extension DecisionBuilder {
         adoption.members = seen.members.map { FormerMember($0.entry) }
         adoption.listed = membership.members.map { String($0.id, radix: 16) }
         let id = String(membership.clusterID, radix: 16)
-        (self.status.clusterID, self.status.token, self.status.adoption) = (id, self.newToken(), adoption)
+        self.state.clusterID = id
+        self.state.token = self.newToken()
+        self.state.adoption = adoption
         self.followClients()
         self.event("AdoptionBegan", "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership)).")
         return self.wait("The cluster \(id) is being adopted, one member at a time.", for: .milliseconds(10))
@@ -183,6 +172,13 @@ extension DecisionBuilder {
     }
 }
 
+extension RuleContext {
+    /// The name of what waits, in `status.blocked`.
+    static var takeOver: String { "Take over" }
+
+    var isAdopting: Bool { self.status.activeAdoption != nil }
+}
+
 extension FormerMember {
     fileprivate init(_ entry: Member) {
         self.init(id: String(entry.id, radix: 16), name: entry.name, peerURLs: entry.peerURLs)
@@ -191,7 +187,7 @@ extension FormerMember {
 
 // MARK: Member by member
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Adds one of ours, or removes an old one: whatever keeps the most members that may fail.
     mutating func replaceAdopted() -> RuleResult? {
         guard let wanted = self.spec.bootstrap?.adopt else { return self.withdraw() }
@@ -275,7 +271,7 @@ extension DecisionBuilder {
 
     private mutating func completeAdoption() -> RuleResult? {
         let now = self.now
-        self.status.adoption?.completedAt = now
+        self.state.adoption?.completedAt = now
         self.event(
             "AdoptionCompleted",
             "Every member of the cluster \(self.status.clusterID ?? "") is now managed by \(self.name). The "
@@ -313,9 +309,9 @@ extension DecisionBuilder {
         self.event(
             "AdoptionWithdrawn", "The cluster \(self.status.clusterID ?? "") has only its original members again.")
         let now = self.now
-        self.status.adoption?.withdrawnAt = now
-        self.status.clusterID = nil
-        self.status.token = nil
+        self.state.adoption?.withdrawnAt = now
+        self.state.clusterID = nil
+        self.state.token = nil
         return self.wait("The adoption was withdrawn.", for: .milliseconds(10))
     }
 
@@ -334,7 +330,7 @@ extension DecisionBuilder {
             member.process != nil && !self.wasTakenOver(member) && (member.entry != nil || !self.view.membershipKnown)
         }
         guard self.isAdopting, !own.isEmpty, self.view.members.contains(where: \.isAdopted) else { return nil }
-        self.operation?.step = .removeMember
+        self.state.operation?.step = .removeMember
         guard self.view.isQuorate else {
             // One that answers nothing may still be one of those that make a quorum.
             let isLost = own.allSatisfy { !$0.isRunning || $0.response?.leader == 0 }
@@ -357,7 +353,7 @@ extension DecisionBuilder {
 
 // MARK: Leaving it alone
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Why no member is changed now, though old ones are left.
     var adoptionHold: (reason: String, until: String)? {
         guard let adoption = self.status.activeAdoption, self.view.membershipKnown else { return nil }
@@ -434,7 +430,7 @@ extension DecisionBuilder {
             adoption.forget(String(id, radix: 16), at: self.now)
         default: return
         }
-        self.status.adoption = adoption
+        self.state.adoption = adoption
     }
 
     /// Takes the member list as it is, since a person has the cluster in hand while it is paused.
@@ -448,9 +444,30 @@ extension DecisionBuilder {
             adoption.listed.append(String(entry.id, radix: 16))
             if member.process == nil { adoption.members.append(FormerMember(entry)) }
         }
-        self.status.adoption = adoption
+        self.state.adoption = adoption
     }
 
+    /// Keeps a cluster from being taken for a lost one, and restored, because its old members are not seen.
+    mutating func waitForAdopted() -> RuleResult? {
+        guard !self.view.isQuorate else { return nil }
+        let silent = self.view.members.filter { $0.isAdopted && !$0.isHealthy }.map(\.name)
+        let silence = silent.isEmpty ? "it has no reachable leader" : "\(silent.joined(separator: ", ")) do not respond"
+        let reason = self.accessFailure ?? silence
+        self.block(Self.takeOver, reason, until: "a majority of its members is healthy", isTransient: true)
+        return self.wait("The cluster that is being adopted has no visible quorum: \(reason).", for: .seconds(1))
+    }
+}
+
+extension AdoptionStatus {
+    fileprivate mutating func forget(_ id: String, at now: Timestamp) {
+        self.listed.removeAll { $0 == id }
+        for index in self.members.indices where self.members[index].id == id && self.members[index].removedAt == nil {
+            self.members[index].removedAt = now
+        }
+    }
+}
+
+extension RestoreRules {
     /// Restores nothing while old members serve the cluster: clients would go on writing there.
     /// - Returns: Whether there is such a cluster.
     mutating func withholdRestore() -> Bool {
@@ -467,24 +484,5 @@ extension DecisionBuilder {
                 isTransient: true)
         }
         return true
-    }
-
-    /// Keeps a cluster from being taken for a lost one, and restored, because its old members are not seen.
-    mutating func waitForAdopted() -> RuleResult? {
-        guard self.isAdopting, !self.view.isQuorate else { return nil }
-        let silent = self.view.members.filter { $0.isAdopted && !$0.isHealthy }.map(\.name)
-        let silence = silent.isEmpty ? "it has no reachable leader" : "\(silent.joined(separator: ", ")) do not respond"
-        let reason = self.accessFailure ?? silence
-        self.block(Self.takeOver, reason, until: "a majority of its members is healthy", isTransient: true)
-        return self.wait("The cluster that is being adopted has no visible quorum: \(reason).", for: .seconds(1))
-    }
-}
-
-extension AdoptionStatus {
-    fileprivate mutating func forget(_ id: String, at now: Timestamp) {
-        self.listed.removeAll { $0 == id }
-        for index in self.members.indices where self.members[index].id == id && self.members[index].removedAt == nil {
-            self.members[index].removedAt = now
-        }
     }
 }

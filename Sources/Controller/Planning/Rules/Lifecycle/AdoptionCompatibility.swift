@@ -13,7 +13,7 @@ extension Plan {
     }
 }
 
-extension DecisionBuilder {
+extension MembershipRules {
     func incompatibility(with wanted: AdoptSpec, _ seen: AdoptedObservation) -> (reason: String, until: String)? {
         self.v2Incompatibility(with: wanted) ?? self.cipherIncompatibility(seen) ?? self.peerIncompatibility(seen)
     }

@@ -5,13 +5,13 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     // MARK: Deletion
 
     /// Stops the members of a cluster whose object was deleted. Data stays unless the policy says otherwise.
     mutating func delete() -> RuleResult? {
         guard self.cluster.metadata.deletionTimestamp != nil else { return nil }
-        self.status.phase = .deleting
+        self.state.phase = .deleting
         if self.operation?.type != .delete {
             self.begin(
                 .delete, step: .stop, intent: "Delete the cluster, with deletionPolicy \(self.spec.deletionPolicy.rawValue).")
@@ -20,7 +20,7 @@ extension DecisionBuilder {
             // Each of these is stored before the first member is made.
             if self.status.token == nil, self.status.clusterID == nil, self.status.adoption == nil, self.status.members.isEmpty
             {
-                self.operation?.step = .forget
+                self.state.operation?.step = .forget
                 return self.act(.forget, why: "The cluster never had a member.")
             }
             self.block(
@@ -33,7 +33,7 @@ extension DecisionBuilder {
             return self.wait("Waiting for Kubernetes to orphan the pods.")
         }
         if self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
-            self.operation?.step = .forget
+            self.state.operation?.step = .forget
             return self.act(.forget, why: "The cluster was deleted with --cascade=orphan: its members keep running.")
         }
         let unsaved = self.whyFinalSnapshotIsSkipped
@@ -44,7 +44,7 @@ extension DecisionBuilder {
         let kept = self.halfTakenOver
         let running = self.view.members.filter { $0.isRunning && !kept.contains($0.name) }.map(\.name)
         if !running.isEmpty {
-            self.operation?.step = .stop
+            self.state.operation?.step = .stop
             return self.act(.stop(members: running, grace: .seconds(10)), why: "The cluster was deleted.")
         }
         if let unsaved {
@@ -52,24 +52,16 @@ extension DecisionBuilder {
                 "ClaimsKept", "There is no durable final snapshot, so the members' PVCs are not deleted: \(unsaved).", .warning
             )
         } else if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
-            self.operation?.step = .deleteData
+            self.state.operation?.step = .deleteData
             return self.act(.deleteData, why: "deletionPolicy is \(self.spec.deletionPolicy.rawValue).")
         }
-        self.operation?.step = .forget
+        self.state.operation?.step = .forget
         let why =
             kept.isEmpty
             ? "No member of the cluster is running."
             : "The cluster was deleted before the adoption was complete. Still running: "
                 + "\(kept.joined(separator: ", "))."
         return self.act(.forget, why: why)
-    }
-
-    /// The name of a final snapshot that begins at this time. It changes every minute: an interrupted upload keeps its name
-    /// reserved in a bucket for a day, because its last request may still arrive.
-    func finalSnapshotName(at time: Timestamp) -> String {
-        let deletedAt = self.cluster.metadata.deletionTimestamp ?? time
-        let minutes = max(0, (time - deletedAt).components.seconds / 60)
-        return DerivedName.name(self.name, "final-\((deletedAt + .seconds(minutes * 60)).namePart)")
     }
 
     private var lacksFinalSnapshot: Bool {
@@ -92,7 +84,7 @@ extension DecisionBuilder {
     }
 
     private mutating func takeFinalSnapshot() -> RuleResult? {
-        self.operation?.step = .snapshot
+        self.state.operation?.step = .snapshot
         guard self.view.isQuorate else {
             self.block(
                 "Delete", "\(self.userRefusal ?? "no quorum"), so no final snapshot can be taken",
@@ -109,10 +101,10 @@ extension DecisionBuilder {
 
     mutating func pause() -> RuleResult? {
         guard self.spec.paused else {
-            if self.status.phase == .paused { self.status.phase = .running }
+            if self.status.phase == .paused { self.state.phase = .running }
             return nil
         }
-        self.status.phase = .paused
+        self.state.phase = .paused
         self.acceptMemberList()
         self.block("Everything", "spec.paused is true", until: "quorate resume \(self.name)")
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
@@ -127,5 +119,15 @@ extension DecisionBuilder {
             "Everything", failure,
             until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes and directories can be read")
         return self.wait(failure, for: .seconds(1))
+    }
+}
+
+extension RuleContext {
+    /// The name of a final snapshot that begins at this time. It changes every minute: an interrupted upload keeps its name
+    /// reserved in a bucket for a day, because its last request may still arrive.
+    func finalSnapshotName(at time: Timestamp) -> String {
+        let deletedAt = self.cluster.metadata.deletionTimestamp ?? time
+        let minutes = max(0, (time - deletedAt).components.seconds / 60)
+        return DerivedName.name(self.name, "final-\((deletedAt + .seconds(minutes * 60)).namePart)")
     }
 }

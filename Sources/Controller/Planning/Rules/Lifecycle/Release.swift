@@ -2,7 +2,7 @@ internal import ClusterState
 internal import Domain
 internal import Resources
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Ends the care for a cluster whose owner ordered that. Nothing is stopped, and all data stays: `deletionPolicy` is for
     /// clusters that are deleted.
     mutating func letGo() -> RuleResult? {

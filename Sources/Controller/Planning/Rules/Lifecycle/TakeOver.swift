@@ -6,7 +6,7 @@ internal import Runtimes
 // Members of an adopted cluster that stay where they are: their processes become ours, and each runs as the spec says from its
 // next start on, which `updateMembers` brings about, one at a time and the leader last.
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Takes over the processes of an adopted cluster's members, all at once or none: half of them would be no cluster that
     /// somebody cares for.
     /// - Parameter adopted: The members that are left, without a place of ours.
@@ -78,6 +78,17 @@ extension DecisionBuilder {
         return candidates.filter { !taken.contains($0) }
     }
 
+    /// Says why the only member runs on as it was found.
+    mutating func reportTakenOver() {
+        guard self.view.voters.count == 1, let member = self.view.voters.first, member.process?.isTakenOver == true
+        else { return }
+        self.block(
+            "Restart \(member.name)", "it still runs with its original command line, and a restart would interrupt its clients",
+            until: "it exits, or you request a restart: quorate restart \(self.name)")
+    }
+}
+
+extension RuleContext {
     /// Whether a member is to be restarted because it still runs as somebody else started it. The only member is not: its
     /// clients would be without etcd meanwhile.
     func runsAsBefore(_ member: MemberView) -> Bool {
@@ -87,14 +98,5 @@ extension DecisionBuilder {
     /// Whether it is the only member, and runs as somebody else started it.
     func staysAsFound(_ member: MemberView) -> Bool {
         member.process?.isTakenOver == true && !self.runsAsBefore(member)
-    }
-
-    /// Says why the only member runs on as it was found.
-    mutating func reportTakenOver() {
-        guard self.view.voters.count == 1, let member = self.view.voters.first, member.process?.isTakenOver == true
-        else { return }
-        self.block(
-            "Restart \(member.name)", "it still runs with its original command line, and a restart would interrupt its clients",
-            until: "it exits, or you request a restart: quorate restart \(self.name)")
     }
 }

@@ -4,13 +4,13 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MaintenanceRules {
     // MARK: Compaction
 
     mutating func compact() -> RuleResult? {
         if let done = self.memory.compaction {
-            self.status.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
-            self.status.maintenance.lastCompactionTime = done.time
+            self.state.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
+            self.state.maintenance.lastCompactionTime = done.time
         }
         guard self.view.isQuorate, let rule = self.spec.maintenance.compaction else { return nil }
         switch rule {
@@ -23,11 +23,11 @@ extension DecisionBuilder {
     private mutating func compactPeriodically(keeping retention: Duration) -> RuleResult? {
         let spacing = max(retention / 20, .seconds(1))
         if (self.memory.samples.last.map { self.now - $0.time >= spacing }) ?? true {
-            self.memory.samples.append(.init(time: self.now, revision: self.view.revision))
+            self.state.samples.append(.init(time: self.now, revision: self.view.revision))
         }
         let horizon = self.now - retention
         guard let old = self.memory.samples.last(where: { $0.time <= horizon }) else { return nil }
-        self.memory.samples.removeAll { $0.time < old.time }
+        self.state.samples.removeAll { $0.time < old.time }
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < min(retention, .seconds(3600)) {
             return nil
         }
@@ -108,7 +108,7 @@ extension DecisionBuilder {
             }
             known.sizes[member.name] = size
         }
-        self.memory.shrinkage = known
+        self.state.shrinkage = known
         return self.now - known.since >= .seconds(3)
     }
 
@@ -116,10 +116,10 @@ extension DecisionBuilder {
         for name in self.memory.defragmented.keys.sorted() {
             let time = self.memory.defragmented[name] ?? self.now
             if self.status.maintenance.lastDefragmentation[name] ?? Timestamp(seconds: 0) < time {
-                self.status.maintenance.lastDefragmentation[name] = time
+                self.state.maintenance.lastDefragmentation[name] = time
             }
         }
-        self.memory.defragmented = [:]
+        self.state.defragmented = [:]
     }
 
     private mutating func openDefragmentationCycle(_ rule: DefragmentationSpec) {
@@ -131,12 +131,12 @@ extension DecisionBuilder {
             let anchor = last ?? self.cluster.metadata.creationTimestamp ?? self.now
             // A cluster that was created while the clock was ahead has no time to count from.
             if anchor > self.now || cron.next(after: anchor, in: rules).map({ $0 <= self.now }) ?? false {
-                self.status.maintenance.defragmentationCycle = self.now
+                self.state.maintenance.defragmentationCycle = self.now
             }
         } else if last.map({ self.now - $0 >= .seconds(600) }) ?? true,
             self.view.members.contains(where: { $0.entry != nil && Self.isFragmented($0, rule) })
         {
-            self.status.maintenance.defragmentationCycle = self.now
+            self.state.maintenance.defragmentationCycle = self.now
         }
     }
 
@@ -160,14 +160,15 @@ extension DecisionBuilder {
         guard !raised.isEmpty else {
             if self.operation?.type == .defragment {
                 self.event("AlarmDisarmed", "The NOSPACE alarm is cleared.")
-                return self.endOperation("The NOSPACE alarm was disarmed.")
+                self.state.spaceRecovery = nil
+                return self.wait("The NOSPACE alarm was disarmed.", for: .milliseconds(10))
             }
             return nil
         }
         guard self.view.isQuorate else { return nil }
         if self.operation == nil {
             self.event("AlarmRaised", "NOSPACE: a member's database reached its quota.", .warning)
-            self.begin(.freeSpace, step: .compact, intent: "Free space: compact, defragment, disarm.")
+            self.state.spaceRecovery = (.compact, self.now)
         }
         guard self.operation?.type == .defragment, let cycle = self.operation?.startedAt else { return nil }
         if let member = self.jobs.defragmentingMember {
@@ -181,7 +182,7 @@ extension DecisionBuilder {
             return self.wait("Waiting for the members to finish the compaction.", for: .milliseconds(500))
         }
         self.mergeDefragmented()
-        self.operation?.step = .defragment
+        self.state.spaceRecovery?.step = .defragment
         for member in self.followersFirst
         where (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle {
             guard let endpoint = member.endpoint else { continue }
@@ -204,10 +205,10 @@ extension DecisionBuilder {
                 self.block(
                     "Disarm NOSPACE", reason, until: "the members have been restarted with the new quota", isTransient: true)
             }
-            if self.now - cycle >= .seconds(600) { self.operation = nil }
+            if self.now - cycle >= .seconds(600) { self.state.spaceRecovery = nil }
             return nil
         }
-        self.operation?.step = .disarm
+        self.state.spaceRecovery?.step = .disarm
         return self.act(
             .disarmNoSpace(members: raised, via: self.view.endpoints), why: "Every member is below 90 % of its quota.",
             yielding: true)

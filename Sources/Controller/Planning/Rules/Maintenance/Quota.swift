@@ -7,7 +7,14 @@ internal import Runtimes
 // A member whose database is larger than its quota takes no writes, and the alarm that it raises costs history. So a quota is
 // not lowered below what is there.
 
-extension DecisionBuilder {
+extension MaintenanceRules {
+    mutating func reportQuota() {
+        guard let refusal = self.quotaRefusal else { return }
+        self.block("Change the quota", refusal.reason, until: refusal.until)
+    }
+}
+
+extension RuleContext {
     /// The quota that members get: the spec's or, while their databases would not fit into that, the one that they have.
     var quota: Int64 {
         let wanted = self.spec.storage.quota
@@ -47,10 +54,5 @@ extension DecisionBuilder {
                 + "cluster read-only. Members keep the quota of \(StorageSpec.text(quota))",
             "spec.storage.quota is \(StorageSpec.text(self.leastQuota)) or more, or the databases are smaller"
         )
-    }
-
-    mutating func reportQuota() {
-        guard let refusal = self.quotaRefusal else { return }
-        self.block("Change the quota", refusal.reason, until: refusal.until)
     }
 }

@@ -5,7 +5,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Makes the cluster, or brings back one whose data was kept. A member is started as part of a *new* cluster only
     /// while the cluster never had an id, and only when the member never ran: `new` on an emptied disk would silently lose
     /// what the others acknowledged.
@@ -35,21 +35,21 @@ extension DecisionBuilder {
         if let turn = self.renameTaken(names, isAdoption: isAdoption) { return turn }
         let missing = names.filter { self.view[$0]?.process == nil || self.awaitsPod($0) }
         if !missing.isEmpty, !isAdoption {
-            self.operation?.step = .provision
+            self.state.operation?.step = .provision
             return self.provision(missing, why: "The cluster's members need directories and ports.")
         }
         let places = names.compactMap { self.view[$0]?.process?.place }
         let initial = places.map { InitialMember(name: $0.name, peerURL: $0.peerURL) }
         let starts = self.bootstrapStarts(names, initial, isAdoption: isAdoption)
         if !starts.isEmpty {
-            self.operation?.step = .start
+            self.state.operation?.step = .start
             return self.act(.start(members: starts), why: "The cluster's members are not running yet.")
         }
         return self.recordClusterID(peerURLs: Set(places.map(\.peerURL)), isAdoption: isAdoption)
     }
 
     private mutating func beginBootstrap(kept: [String]) {
-        self.status.token = self.newToken()
+        self.state.token = self.newToken()
         if kept.isEmpty {
             let count = max(1, self.spec.replicas)
             let names = self.runtime.needsFreshNames ? self.takeNames(count) : (1...count).map { "\(self.name)-\($0)" }
@@ -68,7 +68,7 @@ extension DecisionBuilder {
         let isUntouched = self.view.members.allSatisfy { !$0.isRunning && ($0.process?.data ?? .empty) == .empty }
         guard !taken.isEmpty, !isAdoption, isUntouched else { return nil }
         let others = self.takeNames(taken.count)
-        self.operation?.change = .bootstrap(members: names.filter { !taken.contains($0) } + others, isAdoption: false)
+        self.state.operation?.change = .bootstrap(members: names.filter { !taken.contains($0) } + others, isAdoption: false)
         return self.wait("\(taken.joined(separator: ", ")): the name is already in use.", for: .milliseconds(10))
     }
 
@@ -88,20 +88,22 @@ extension DecisionBuilder {
             if isAdoption || self.view.members.contains(where: { $0.process?.data == .lost }) {
                 return self.restoreTrust() ?? self.handleQuorumLoss()
             }
-            self.operation?.step = .elect
+            self.state.operation?.step = .elect
             return self.wait("Waiting for the members to elect a leader.")
         }
         let listed = Set(self.view.listed.flatMap { $0.entry?.peerURLs ?? [] })
         guard isAdoption || listed == peerURLs else {
             return self.wait("Waiting for the leader to list every member.")
         }
-        self.status.clusterID = String(clusterID, radix: 16)
+        self.state.clusterID = String(clusterID, radix: 16)
         let members = listed.count == 1 ? "one member" : "\(listed.count) members"
         self.event("ClusterCreated", "Cluster \(String(clusterID, radix: 16)) has \(members).")
-        self.operation = nil
+        self.state.operation = nil
         return self.wait("The cluster has a leader.")
     }
+}
 
+extension RuleContext {
     /// A token that no earlier cluster of this name had.
     func newToken() -> String {
         "\(self.name)-\(self.cluster.metadata.uid.prefix(8))-\(self.now.seconds)"

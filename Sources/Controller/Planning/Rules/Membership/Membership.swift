@@ -5,7 +5,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Brings the member list to what the spec wants, one change at a time. Each step compares the live list with the spec
     /// again, so the spec may change midway.
     mutating func changeMembership() -> RuleResult? {
@@ -16,7 +16,7 @@ extension DecisionBuilder {
         }
         self.countStrays()
         if let refusal = self.userRefusal {
-            self.withholdChange(because: refusal) { $0.nextChange() }
+            self.withholdChange(because: refusal)
             return nil
         }
         return self.nextChange()
@@ -32,6 +32,20 @@ extension DecisionBuilder {
         }
         return self.retireStray() ?? self.replaceBroken() ?? self.adoptLearner()
             ?? (self.isAdopting ? self.replaceAdopted() : self.scale())
+    }
+
+    /// Reports the membership change that is due without starting it, because etcd would refuse it midway.
+    private mutating func withholdChange(because refusal: String) {
+        var trial = self
+        guard trial.nextChange() != nil else { return }
+        let intent = trial.operation.map { $0.member == nil ? "" : "\($0.intent) " } ?? ""
+        self.block("Change members", "\(intent)etcd refuses the controller: \(refusal)", until: self.userRemedy)
+    }
+
+    /// Lets another member lead where the one that leads differs: a new one would get its data.
+    private mutating func leadWithRightData() -> RuleResult? {
+        guard let leader = self.differing.first(where: { $0.name == self.view.leader }) else { return nil }
+        return self.moveLeaderAway(from: leader)
     }
 
     // MARK: Adding
@@ -50,7 +64,7 @@ extension DecisionBuilder {
         }
         if voters.count > self.spec.replicas {
             guard let victim = self.victim() else { return nil }
-            if victim.isHealthy, !victim.isLost, !self.differing.contains(victim) { self.status.moveAttempts = 0 }
+            if victim.isHealthy, !victim.isLost, !self.differing.contains(victim) { self.state.moveAttempts = 0 }
             let why =
                 self.differing.contains(victim)
                 ? "Its data differs" : "Scale from \(voters.count) to \(self.spec.replicas)"
@@ -92,7 +106,7 @@ extension DecisionBuilder {
         let scaling = self.isAdopting ? "Adopt the cluster" : "Scale from \(count) to \(self.spec.replicas)"
         let intent = old.map { "Replace \($0) with \(name)." } ?? "\(scaling): add \(name)."
         self.begin(.addMember(name, replacing: old), step: .provision, intent: intent)
-        self.operation?.move = move
+        self.state.operation?.move = move
         return self.continueAddition(of: name, replacing: old)
     }
 
@@ -130,7 +144,7 @@ extension DecisionBuilder {
                 return self.endOperation("Another member is replaced first.")
             }
             if let turn = self.makeRoom() { return turn }
-            self.operation?.step = .provision
+            self.state.operation?.step = .provision
             return self.provision([name], why: "\(name) needs a directory and ports.")
         }
         guard let entry = member?.entry else {
@@ -146,7 +160,7 @@ extension DecisionBuilder {
                 if self.isHeldUpByLost(besides: old) { return self.abandonAddition(of: member) }
                 return self.wait("Waiting for all members to be healthy.")
             }
-            self.operation?.step = .addLearner
+            self.state.operation?.step = .addLearner
             return self.act(
                 .addLearner(member: name, peerURL: process.place.peerURL, via: self.view.endpoints),
                 why: "A new member joins as a learner, so that quorum is not at risk.")
@@ -162,7 +176,7 @@ extension DecisionBuilder {
             let silence = self.memory.absences.unhealthy[name]
         {
             if silence >= self.learnerTimeout {
-                self.memory.abandonedLearners += 1
+                self.state.abandonedLearners += 1
                 return self.removeLearner(name, id: entry.id, "it has been unhealthy for too long")
             }
             if silence >= Absences.timeout, member?.response == nil {
@@ -183,7 +197,7 @@ extension DecisionBuilder {
 
     private mutating func startLearner(_ name: String) -> RuleResult? {
         guard let member = self.view[name], self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
-        self.operation?.step = .start
+        self.state.operation?.step = .start
         return self.act(
             .start(members: [self.memberStart(name, self.joinOptions(for: member))]),
             why: "The learner \(name) is not running yet.")
@@ -192,19 +206,19 @@ extension DecisionBuilder {
     /// Promotes a learner that is within 1,000 entries of the leader in two turns in a row. A share of the log would mean
     /// millions of entries on an old cluster.
     private mutating func promoteWhenCaughtUp(_ name: String, id: UInt64) -> RuleResult? {
-        self.operation?.step = .promote
+        self.state.operation?.step = .promote
         guard let leader = self.view.leader.flatMap({ self.view[$0]?.response }), let response = self.view[name]?.response
         else {
-            self.memory.caughtUp[name] = nil
+            self.state.caughtUp[name] = nil
             return self.wait("Waiting for the learner \(name) to respond.")
         }
         let lag = leader.raftIndex > response.raftAppliedIndex ? leader.raftIndex - response.raftAppliedIndex : 0
         guard response.leader != 0, lag <= 1_000 else {
-            self.memory.caughtUp[name] = nil
+            self.state.caughtUp[name] = nil
             self.block("Promote \(name)", "it is \(lag) entries behind", until: "it is within 1,000 entries", isTransient: true)
             return self.wait("Waiting for \(name) to catch up: \(lag) entries to go.", for: .milliseconds(500))
         }
-        self.memory.caughtUp[name, default: 0] += 1
+        self.state.caughtUp[name, default: 0] += 1
         guard self.memory.caughtUp[name, default: 0] >= 2 else {
             return self.wait("\(name) has caught up; checking once more.")
         }
@@ -219,8 +233,8 @@ extension DecisionBuilder {
             }
             return self.wait("Waiting for \(member.name) to follow the leader.")
         }
-        self.memory.caughtUp[member.name] = nil
-        self.memory.abandonedLearners = 0
+        self.state.caughtUp[member.name] = nil
+        self.state.abandonedLearners = 0
         self.event("MemberPromoted", "\(member.name) is now a voting member.")
         if let old { self.event("MemberReplaced", "\(old) was replaced by \(member.name).") }
         return self.endOperation("\(member.name) is a member.")
@@ -246,10 +260,10 @@ extension DecisionBuilder {
         guard let process = self.view[name]?.process else { return self.endOperation("\(name) is gone.") }
         // A pod on a silent node is told to end when it is retired.
         if process.pid != nil, !process.isUnreachable {
-            self.operation?.step = .stop
+            self.state.operation?.step = .stop
             return self.act(.stop(members: [name], grace: .seconds(5)), why: "\(name) is no longer a member.")
         }
-        self.operation?.step = .retire
+        self.state.operation?.step = .retire
         return self.act(.retire(member: name, label: label), why: "\(name) is no longer a member; its data is moved aside.")
     }
 
@@ -283,7 +297,7 @@ extension DecisionBuilder {
 
 // MARK: Removing
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Which voter goes next when there are too many. If several go, the leader is the last of them.
     private func victim() -> MemberView? {
         var voters = self.view.voters
@@ -293,24 +307,6 @@ extension DecisionBuilder {
             voters.removeAll { $0.name == next.name }
         }
         return self.leaderLast(candidates).first
-    }
-
-    /// One that lost its data, whose data differs, that is not healthy, or that is to be replaced. Among equals it is one in
-    /// the fullest zone, then on the fullest node, then the next to be replaced, then the one with the highest ordinal.
-    func firstToRemove(of voters: [MemberView]) -> MemberView? {
-        let queue = (self.leaving + self.inOtherStorageClass).map(\.name)
-        func order(_ member: MemberView) -> [Int] {
-            let crowding = FailureDomain.allCases.map { -self.neighbors(of: member, in: $0, among: voters).count }
-            return [self.removalRank(member)] + crowding + [queue.firstIndex(of: member.name) ?? 0]
-        }
-        return voters.reversed().min { order($0).lexicographicallyPrecedes(order($1)) }
-    }
-
-    private func removalRank(_ member: MemberView) -> Int {
-        if member.isLost { return 0 }
-        // One that is silent for a moment may have the right data.
-        if self.differing.contains(member) { return 1 }
-        return !member.isHealthy ? 2 : self.leaving.contains(member) ? 3 : self.inOtherStorageClass.contains(member) ? 4 : 5
     }
 
     /// Removes a voter that lost its data, or has been unhealthy for longer than the spec allows. A new member with a new id
@@ -429,8 +425,8 @@ extension DecisionBuilder {
             return self.wait("Waiting to remove \(name).", for: .milliseconds(500))
         }
         if name == self.view.leader, let turn = self.moveLeaderAway(from: member) { return turn }
-        self.operation?.step = .removeMember
-        self.operation?.change = .removeMember(name, id: entry.id, isReplaced: isReplaced)
+        self.state.operation?.step = .removeMember
+        self.state.operation?.change = .removeMember(name, id: entry.id, isReplaced: isReplaced)
         return self.act(
             .removeMember(member: name, id: entry.id, via: self.view.endpoints), why: operation.intent)
     }
@@ -443,7 +439,7 @@ extension DecisionBuilder {
         guard let heir = others.first(where: { $0.isAdopted != member.isAdopted }) ?? others.first, let id = heir.entry?.id,
             let endpoint = member.endpoint
         else { return nil }
-        self.operation?.step = .moveLeader
+        self.state.operation?.step = .moveLeader
         return self.act(
             .moveLeader(to: heir.name, id: id, leader: endpoint),
             why: "\(member.name) is the leader, and is about to be removed.")
@@ -456,7 +452,7 @@ extension DecisionBuilder {
             self.wayBackOfRemoved
             ?? (isAway ? "its data is moved aside once its \(place) is back." : "its data was moved aside.")
         self.event("MemberRemoved", "\(name) is no longer a member; \(rest)")
-        self.operation = nil
+        self.state.operation = nil
         let isDue = self.view.voters.count < self.spec.replicas || self.isAdopting && self.isAdditionDue
         if isReplaced, isDue { return self.beginAddition(replacing: name) }
         return self.wait("\(name) was removed.", for: .milliseconds(10))
@@ -467,8 +463,8 @@ extension DecisionBuilder {
     /// Counts in how many turns in a row a place has no member in etcd's list.
     private mutating func countStrays() {
         let strays = self.view.members.filter { $0.process != nil && $0.entry == nil && $0.name != self.operation?.member }
-        self.memory.strays = self.memory.strays.filter { name, _ in strays.contains { $0.name == name } }
-        for stray in strays { self.memory.strays[stray.name, default: 0] += 1 }
+        self.state.strays = self.memory.strays.filter { name, _ in strays.contains { $0.name == name } }
+        for stray in strays { self.state.strays[stray.name, default: 0] += 1 }
     }
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
@@ -512,5 +508,25 @@ extension DecisionBuilder {
             .removeMember(stray.name, id: nil, isReplaced: false), step: .stop,
             intent: "Clean up \(stray.name), which is not a member.")
         return self.continueRemoval()
+    }
+}
+
+extension RuleContext {
+    /// One that lost its data, whose data differs, that is not healthy, or that is to be replaced. Among equals it is one in
+    /// the fullest zone, then on the fullest node, then the next to be replaced, then the one with the highest ordinal.
+    func firstToRemove(of voters: [MemberView]) -> MemberView? {
+        let queue = (self.leaving + self.inOtherStorageClass).map(\.name)
+        func order(_ member: MemberView) -> [Int] {
+            let crowding = FailureDomain.allCases.map { -self.neighbors(of: member, in: $0, among: voters).count }
+            return [self.removalRank(member)] + crowding + [queue.firstIndex(of: member.name) ?? 0]
+        }
+        return voters.reversed().min { order($0).lexicographicallyPrecedes(order($1)) }
+    }
+
+    private func removalRank(_ member: MemberView) -> Int {
+        if member.isLost { return 0 }
+        // One that is silent for a moment may have the right data.
+        if self.differing.contains(member) { return 1 }
+        return !member.isHealthy ? 2 : self.leaving.contains(member) ? 3 : self.inOtherStorageClass.contains(member) ? 4 : 5
     }
 }

@@ -5,7 +5,7 @@ internal import Runtimes
 
 // On which machine a member stands, for clusters whose spec has runtime.hosts: one on each, spread over zones.
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Gives members places, each on a machine of its own; waits where too few are free.
     mutating func provision(_ members: [String], why: String) -> RuleResult? {
         var hosts: [String: String] = [:]
@@ -62,6 +62,19 @@ extension DecisionBuilder {
         return Set(self.input.observed.hosts.filter(self.ranBeforeRestore).map(\.name))
     }
 
+    var hostRemedy: String {
+        "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
+            + (self.spec.runtime.hosts?.names.isEmpty == false ? ", and is in spec.runtime.hosts.names" : "")
+    }
+
+    /// Those of them for which another one may join now.
+    var moving: [MemberView] {
+        let displaced = self.displaced
+        return self.leaving.filter { self.isCondemned($0) || displaced.contains($0) }
+    }
+}
+
+extension RuleContext {
     /// The hosts or nodes that can take a new member now.
     func availableHosts(for move: MemberMove?) -> [Host] {
         let taken = self.runtime.choosesNodes ? [] : self.view.members.compactMap(\.host)
@@ -69,11 +82,6 @@ extension DecisionBuilder {
             host.isReady && host.isSchedulable && !taken.contains(host.name)
                 && move?.allows(host: host.name, zone: self.location(of: host.name, in: .zone)) != false
         }
-    }
-
-    var hostRemedy: String {
-        "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
-            + (self.spec.runtime.hosts?.names.isEmpty == false ? ", and is in spec.runtime.hosts.names" : "")
     }
 
     /// Whether a member's machine is to have none.
@@ -86,12 +94,6 @@ extension DecisionBuilder {
     var leaving: [MemberView] {
         let differing = self.differing
         return differing + self.displaced.filter { !differing.contains($0) }
-    }
-
-    /// Those of them for which another one may join now.
-    var moving: [MemberView] {
-        let displaced = self.displaced
-        return self.leaving.filter { self.isCondemned($0) || displaced.contains($0) }
     }
 
     private var displaced: [MemberView] {

@@ -7,23 +7,13 @@ internal import Runtimes
 // Replacing healthy members, to change their storage class or to spread them. The new member is promoted before the old one is
 // removed, and the old one's data is kept.
 
-extension DecisionBuilder {
-    /// Each failed attempt may leave a volume behind, so their number is limited.
-    private static let maxMoveAttempts = 3
+extension MembershipRules {
     /// How long a move may wait for its new member to start. Rolling restarts and maintenance wait meanwhile.
     private static let moveStartTimeout = Duration.seconds(300)
 
-    var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
-    var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
-
-    /// Voters whose PVC is not in the storage class of the spec, the leader last.
-    var inOtherStorageClass: [MemberView] {
-        self.leaderLast(self.view.voters.filter { self.input.observed.volumes?.otherClassMembers.contains($0.name) == true })
-    }
-
     mutating func beginPlannedMove() -> RuleResult? {
         if let member = self.inOtherStorageClass.first { return self.changeStorageClass(of: member) }
-        if self.concentrations.isEmpty { self.status.moveAttempts = 0 }
+        if self.concentrations.isEmpty { self.state.moveAttempts = 0 }
         guard !self.isPinnedToHosts, !self.hasGivenUpMoves, self.outdated.isEmpty, self.differing.isEmpty,
             self.view.listed.allSatisfy({ $0.isHealthy && !$0.isUnreachable }), self.operation == nil,
             let (member, move, cause) = self.spreadingMove
@@ -61,7 +51,7 @@ extension DecisionBuilder {
     }
 
     private mutating func begin(_ move: MemberMove, of member: MemberView, because cause: String) -> RuleResult? {
-        self.status.moveAttempts += 1
+        self.state.moveAttempts += 1
         self.event("MemberMoving", "\(member.name) is being replaced: \(cause).")
         return self.beginAddition(replacing: member.name, as: move)
     }
@@ -78,10 +68,23 @@ extension DecisionBuilder {
         let hasStarted = new?.isRunning == true || new?.process?.data == .present
         if self.changesEngine, !hasStarted { return false }
         if !hasStarted, let start = self.operation?.startedAt, self.now - start > Self.moveStartTimeout {
-            self.status.moveAttempts = Self.maxMoveAttempts
+            self.state.moveAttempts = Self.maxMoveAttempts
             return false
         }
         guard move.reason == .spread else { return self.inOtherStorageClass.contains { $0.name == old } }
         return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
+    }
+}
+
+extension RuleContext {
+    /// Each failed attempt may leave a volume behind, so their number is limited.
+    private static var maxMoveAttempts: Int { 3 }
+
+    var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
+    var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
+
+    /// Voters whose PVC is not in the storage class of the spec, the leader last.
+    var inOtherStorageClass: [MemberView] {
+        self.leaderLast(self.view.voters.filter { self.input.observed.volumes?.otherClassMembers.contains($0.name) == true })
     }
 }

@@ -6,9 +6,7 @@ internal import Runtimes
 
 // What is different for members in pods: the scheduler finds them nodes, and each name is used once.
 
-extension DecisionBuilder {
-    var runtime: RuntimeCapabilities { self.spec.runtime.kind.capabilities }
-
+extension MembershipRules {
     /// Whether a member could go nowhere.
     var hasNoFreeHost: Bool { self.spec.runtime.hosts != nil && self.freeHost(besides: []) == nil }
 
@@ -18,7 +16,7 @@ extension DecisionBuilder {
     /// of a former member.
     mutating func takeNames(_ count: Int) -> [String] {
         let first = self.lastNumber + 1
-        self.status.lastMemberNumber = first + count - 1
+        self.state.lastMemberNumber = first + count - 1
         return (first..<first + count).map { "\(self.name)-\($0)" }
     }
 
@@ -29,20 +27,6 @@ extension DecisionBuilder {
         names += self.input.observed.removed?.data.map(\.member) ?? []
         let numbers = names.filter { $0.hasPrefix("\(self.name)-") }.compactMap { Int($0.dropFirst(self.name.count + 1)) }
         return max(self.status.lastMemberNumber, numbers.max() ?? 0, 0)
-    }
-
-    /// Whether something else has the name that a new member was to get.
-    func isTaken(_ name: String) -> Bool {
-        self.runtime.needsFreshNames && self.view[name] == nil && self.input.observed.takenNames.contains(name)
-    }
-
-    /// Whether a member's pod was asked for, and has not been up yet.
-    func awaitsPod(_ name: String) -> Bool {
-        self.view[name]?.process.map { self.awaitsPod($0) } ?? false
-    }
-
-    func awaitsPod(_ process: MemberProcess) -> Bool {
-        self.runtime.provisionsAsynchronously && process.isUnreachable && process.pid == nil && process.data == .empty
     }
 
     /// Whether a voter is away that has its data, and counts again when it comes back.
@@ -59,5 +43,23 @@ extension DecisionBuilder {
         self.view.members.first {
             $0.entry == nil && !$0.isRunning && !$0.isUnreachable && !$0.isFormer && $0.process?.data == .empty
         }?.name
+    }
+}
+
+extension RuleContext {
+    var runtime: RuntimeCapabilities { self.spec.runtime.kind.capabilities }
+
+    /// Whether something else has the name that a new member was to get.
+    func isTaken(_ name: String) -> Bool {
+        self.runtime.needsFreshNames && self.view[name] == nil && self.input.observed.takenNames.contains(name)
+    }
+
+    /// Whether a member's pod was asked for, and has not been up yet.
+    func awaitsPod(_ name: String) -> Bool {
+        self.view[name]?.process.map { self.awaitsPod($0) } ?? false
+    }
+
+    func awaitsPod(_ process: MemberProcess) -> Bool {
+        self.runtime.provisionsAsynchronously && process.isUnreachable && process.pid == nil && process.data == .empty
     }
 }

@@ -5,14 +5,14 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Starts every member of the cluster that does not run. This is always safe: the member's own data, or the cluster's list,
     /// says which member it is.
     mutating func startMembers() -> RuleResult? {
         var starts: [MemberStart] = []
         var waiting = false
         for member in self.view.members {
-            if member.isHealthy, self.memory.restarts[member.name] != nil { self.memory.restarts[member.name] = nil }
+            if member.isHealthy, self.memory.restarts[member.name] != nil { self.state.restarts[member.name] = nil }
             guard let process = member.process, !member.isRunning, !member.isUnreachable, self.belongs(member) else { continue }
             switch process.data {
             case .lost: continue
@@ -30,7 +30,7 @@ extension DecisionBuilder {
                 starts.append(start)
             } else {
                 waiting = true
-                self.exitedMembers.insert(member.name)
+                self.state.exitedMembers.insert(member.name)
                 let message = process.lastOutput.map { ": \($0)" } ?? ""
                 self.block(
                     "Start \(member.name)", "it exited\(message)", until: "it is restarted after a backoff",
@@ -62,7 +62,9 @@ extension DecisionBuilder {
         if member.isFormer { return false }
         return member.process?.data == .present || !(member.previous?.id ?? "").isEmpty
     }
+}
 
+extension RuleContext {
     /// Whether the pause after the last start is over; it doubles while a member keeps ending.
     func mayStart(_ name: String) -> Bool {
         guard let attempt = self.memory.restarts[name] else { return true }
@@ -71,38 +73,9 @@ extension DecisionBuilder {
     }
 }
 
-extension DecisionBuilder {
-    /// Members that run another engine than the spec's, or with other options.
-    var outdated: [MemberView] {
-        self.view.listed.filter { self.runsOtherEngine($0) || self.hasOtherOptions($0) }
-    }
-
+extension MembershipRules {
     /// Whether some member is to be restarted with another engine or release.
     package var changesEngine: Bool { self.view.listed.contains { self.runsOtherEngine($0) } }
-
-    func runsOtherEngine(_ member: MemberView) -> Bool { self.differsFromSpecEngine(member) && !self.staysAsFound(member) }
-
-    func differsFromSpecEngine(_ member: MemberView) -> Bool {
-        guard let engine = member.process?.engine else { return false }
-        if engine != self.wantedEngine.type { return true }
-        guard let release = member.response?.version, !release.isEmpty else { return false }
-        return !self.spec.engine.isRelease(release)
-    }
-
-    /// The running members whose agent is of an earlier version, and ignores flags that the spec has.
-    var membersIgnoringFlags: [MemberView] {
-        self.spec.options.flags.isEmpty ? [] : self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
-    }
-
-    private func hasOtherOptions(_ member: MemberView) -> Bool {
-        if member.process?.isTakenOver == true { return self.runsAsBefore(member) }
-        guard let process = member.process, var tuning = process.tuning else { return false }
-        // A restart by an agent that ignores the flags would change nothing.
-        tuning.flags = tuning.flags ?? self.wantedTuning.flags
-        if process.isPodOutdated == true { return true }
-        return tuning != self.wantedTuning || process.security != self.wantedSecurity(of: member.name)
-            || self.newPeerURL(of: member) != nil
-    }
 
     /// Whether no other change is in flight. Freeing space does not count: a restart with a larger quota may be its only way
     /// on.
@@ -197,6 +170,42 @@ extension DecisionBuilder {
         return self.act(.restart(member: start, changes: changes, grace: .seconds(5)), why: why)
     }
 
+    /// What a member runs: `Etcd 3.5.1`
+    private func message(of member: MemberView) -> String {
+        [member.process?.engine?.rawValue, member.response?.version].compactMap { $0 }.joined(separator: " ")
+    }
+}
+
+extension RuleContext {
+    /// Members that run another engine than the spec's, or with other options.
+    var outdated: [MemberView] {
+        self.view.listed.filter { self.runsOtherEngine($0) || self.hasOtherOptions($0) }
+    }
+
+    func runsOtherEngine(_ member: MemberView) -> Bool { self.differsFromSpecEngine(member) && !self.staysAsFound(member) }
+
+    func differsFromSpecEngine(_ member: MemberView) -> Bool {
+        guard let engine = member.process?.engine else { return false }
+        if engine != self.wantedEngine.type { return true }
+        guard let release = member.response?.version, !release.isEmpty else { return false }
+        return !self.spec.engine.isRelease(release)
+    }
+
+    /// The running members whose agent is of an earlier version, and ignores flags that the spec has.
+    var membersIgnoringFlags: [MemberView] {
+        self.spec.options.flags.isEmpty ? [] : self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
+    }
+
+    private func hasOtherOptions(_ member: MemberView) -> Bool {
+        if member.process?.isTakenOver == true { return self.runsAsBefore(member) }
+        guard let process = member.process, var tuning = process.tuning else { return false }
+        // A restart by an agent that ignores the flags would change nothing.
+        tuning.flags = tuning.flags ?? self.wantedTuning.flags
+        if process.isPodOutdated == true { return true }
+        return tuning != self.wantedTuning || process.security != self.wantedSecurity(of: member.name)
+            || self.newPeerURL(of: member) != nil
+    }
+
     /// How many entries a member is behind the leader.
     func lag(of member: MemberView) -> UInt64 {
         let leader = self.view.leader.flatMap { self.view[$0]?.response }?.raftIndex ?? 0
@@ -206,13 +215,6 @@ extension DecisionBuilder {
 
     /// `Native 3.5`
     var engineDescription: String { "\(self.wantedEngine.type.rawValue) \(self.wantedEngine.version)" }
-
-    /// What a member runs: `Etcd 3.5.1`
-    private func message(of member: MemberView) -> String {
-        [member.process?.engine?.rawValue, member.response?.version].compactMap { $0 }.joined(separator: " ")
-    }
-
-    // MARK: How members are started
 
     func startOptions(
         _ state: StartOptions.ClusterState, cluster: [InitialMember], security: MemberSecurity?

@@ -4,7 +4,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Says whether lost quorum can come back, and does what the spec's mode allows. Members whose data is there were started
     /// by an earlier rule.
     mutating func handleQuorumLoss() -> RuleResult? {
@@ -22,7 +22,7 @@ extension DecisionBuilder {
         if self.status.phase != .quorumLost {
             self.event("QuorumLost", self.lossMessage(survivors, certain: certain), .warning)
         }
-        self.status.phase = .quorumLost
+        self.state.phase = .quorumLost
         // A process that hangs is started again in every mode, like one that ended: no data is touched.
         if self.spec.recovery.quorumLossMode != .automatic, overdue, self.isLeaderMissed,
             let turn = self.restartSilent(survivors)
@@ -54,6 +54,19 @@ extension DecisionBuilder {
         return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
     }
 
+    /// A restore would end with a cluster that refuses the controller as well, and could not grow: that is for a person.
+    private mutating func leaveRestoreToPerson() -> RuleResult? {
+        guard let member = self.view.voters.first(where: { $0.refusal != nil }), let refusal = member.refusal else {
+            return nil
+        }
+        // Without a quorum nobody can log in. Afterwards the controller can: it has root's password.
+        if case .user = refusal, let root = self.input.observed.root, root.login != .refused { return nil }
+        self.block(
+            "Restore", "\(member.name) is running, but refuses the controller: \(refusal.message)",
+            until: "it accepts the controller, or you restore the cluster")
+        return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
+    }
+
     /// Voters whose data is there.
     private var survivors: [MemberView] {
         self.view.voters.filter { $0.process?.data == .present }
@@ -61,16 +74,6 @@ extension DecisionBuilder {
 
     /// How many members are out of sight whose data was never seen: it may be there.
     private var unknown: Int { self.view.members.count { $0.isUnreachable && !$0.isLearner && $0.process?.data == .empty } }
-
-    /// Whether quorum is missing for so short a time that nothing follows: a call took too long, or a leader is being elected.
-    /// Not so where too few voters are left that may still run.
-    var isLossPassing: Bool {
-        guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
-            return false
-        }
-        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isAdopted }
-        return missing < Absences.timeout && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
-    }
 
     /// Whether too few members are left that have their data and did not stay silent after a restart.
     private func isLossProven(_ survivors: [MemberView]) -> Bool {
@@ -99,12 +102,6 @@ extension DecisionBuilder {
         return nil
     }
 
-    var lostSince: Timestamp {
-        let condition = self.input.cluster.status.conditions.first { $0.type == "Quorate" }
-        if let condition, condition.status == .false { return condition.lastTransitionTime }
-        return self.now
-    }
-
     private func lossMessage(_ survivors: [MemberView], certain: Bool) -> String {
         let voters = self.view.voters.count
         let there =
@@ -127,24 +124,22 @@ extension DecisionBuilder {
             + "\(silent.count == 1 ? "is running but unresponsive" : "are running but unresponsive"): check "
             + "\(silent.count == 1 ? "its" : "their") disk and logs. "
     }
+}
 
-    /// One for each loss of quorum.
-    private var automaticName: String { EtcdRestore.automaticName(for: self.name, since: self.lostSince) }
-
-    private mutating func requestAutomaticRestore() -> RuleResult? {
-        if let open = self.openRestores.first(where: { $0.spec.approved && !self.hasBegun($0) }) {
-            if !open.status.message.isEmpty {
-                self.block("Restore", open.status.message, until: "it succeeds; it is retried", isTransient: true)
-            }
-            // It begins only here, where the loss was proven just now: since it was asked for, members may have come back.
-            if open.isAutomatic, let turn = self.attend(to: open) { return turn }
-        } else {
-            var restore = EtcdRestore(
-                metadata: ObjectMeta(name: self.automaticName), spec: EtcdRestoreSpec(clusterRef: self.name))
-            restore.metadata.namespace = self.cluster.metadata.namespace
-            restore.spec.approved = true
-            self.write(restore)
+extension RuleContext {
+    /// Whether quorum is missing for so short a time that nothing follows: a call took too long, or a leader is being elected.
+    /// Not so where too few voters are left that may still run.
+    var isLossPassing: Bool {
+        guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
+            return false
         }
-        return self.wait("An automatic restore begins.")
+        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isAdopted }
+        return missing < Absences.timeout && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
+    }
+
+    var lostSince: Timestamp {
+        let condition = self.input.cluster.status.conditions.first { $0.type == "Quorate" }
+        if let condition, condition.status == .false { return condition.lastTransitionTime }
+        return self.now
     }
 }

@@ -5,20 +5,20 @@ internal import Runtimes
 
 // What is said of members whose machines or pods do not answer.
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Tells when machines or pods stop answering, and when they are back.
     mutating func reportHosts() {
         let processes = self.input.observed.processes
         if self.input.observed.runtimeFailure == nil {
             let names = Set(processes.map(\.place.name))
-            self.memory.reportedUnreachable = self.memory.reportedUnreachable.filter { names.contains($0.key) }
+            self.state.reportedUnreachable = self.memory.reportedUnreachable.filter { names.contains($0.key) }
         }
         for process in processes {
             let name = process.place.name
             let before = self.memory.reportedUnreachable[name] ?? self.wasUnreachable(name)
             let duration = self.memory.absences.unreachable[name] ?? .zero
             let isUnreachable = process.isUnreachable && !self.awaitsPod(process) && (before || duration >= self.timeout)
-            self.memory.reportedUnreachable[name] = isUnreachable
+            self.state.reportedUnreachable[name] = isUnreachable
             if isUnreachable != before {
                 self.reportReachability(of: name, at: process.place.host ?? "", isUnreachable: isUnreachable)
             }
@@ -44,7 +44,9 @@ extension DecisionBuilder {
         let node = isNodeAway ? " Its node \(host) is not ready." : ""
         self.event("PodNotReady", "The pod \(member) does not respond.\(node)", .warning)
     }
+}
 
+extension RuleContext {
     /// Among a member's errors while its machine or pod does not answer.
     func unreachable(_ host: String) -> String {
         self.runtime.choosesNodes ? "its pod does not respond" : "its host \(host) does not respond"

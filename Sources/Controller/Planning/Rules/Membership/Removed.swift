@@ -4,10 +4,9 @@ internal import Resources
 internal import Runtimes
 
 /// What was moved aside, and when it is deleted.
-extension DecisionBuilder {
+extension MembershipRules {
     /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
     mutating func clearRemoved() -> RuleResult? {
-        if let turn = self.discardStagedData() { return turn }
         guard let age = self.spec.recovery.keepRemoved, let removed = self.input.observed.removed, self.operation == nil,
             self.view.isQuorate
         else { return nil }

@@ -26,7 +26,17 @@ extension MemberView {
     var host: String? { self.process?.place.host }
 }
 
-extension DecisionBuilder {
+extension MembershipRules {
+    /// Warns once when a concentration appears. The condition lasts as long as it does.
+    mutating func reportSpread() {
+        guard let first = self.concentrations.first,
+            !self.cluster.status.conditions.contains(where: { $0.type == "QuorumAtRisk" })
+        else { return }
+        self.event("QuorumAtRisk", "\(first.description).", .warning)
+    }
+}
+
+extension RuleContext {
     /// The most voters that one zone or node should have: as many as the cluster can lose.
     var domainLimit: Int { max(1, self.spec.replicas - ClusterView.quorum(of: self.spec.replicas)) }
 
@@ -96,14 +106,6 @@ extension DecisionBuilder {
 
     /// Whether clients depend on the members' present addresses, so that only a person may move a member.
     var isPinnedToHosts: Bool { self.spec.bootstrap?.adopt?.inPlace == true }
-
-    /// Warns once when a concentration appears. The condition lasts as long as it does.
-    mutating func reportSpread() {
-        guard let first = self.concentrations.first,
-            !self.cluster.status.conditions.contains(where: { $0.type == "QuorumAtRisk" })
-        else { return }
-        self.event("QuorumAtRisk", "\(first.description).", .warning)
-    }
 }
 
 extension Conditions {

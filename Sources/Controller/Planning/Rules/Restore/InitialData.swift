@@ -16,7 +16,26 @@ enum InitialData: Hashable {
     case undecided(why: String, until: String)
 }
 
-extension DecisionBuilder {
+extension RestoreRules {
+    // MARK: Requests that have already run
+
+    /// Adds to the status what the members' directories record.
+    mutating func followRestoreHistory() {
+        var known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
+        // Earlier versions kept no history.
+        if self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "", let source = self.spec.bootstrap?.restore
+        {
+            known.append(self.fingerprint(of: source, named: ""))
+        }
+        self.state.completedRestores = RestoreHistory(known, self.status.completedRestores).fingerprints
+    }
+
+    mutating func recordRestore(_ fingerprint: String) {
+        self.state.completedRestores = RestoreHistory(self.status.completedRestores, [fingerprint]).fingerprints
+    }
+}
+
+extension RuleContext {
     /// Members that a deleted cluster of this name left, or that a controller has forgotten.
     var retainedMembers: [MemberView] { self.view.members.filter { ($0.process?.data ?? .empty) != .empty } }
 
@@ -105,19 +124,6 @@ extension DecisionBuilder {
         return isDeclined ? [] : listing.snapshots
     }
 
-    // MARK: Requests that have already run
-
-    /// Adds to the status what the members' directories record.
-    mutating func followRestoreHistory() {
-        var known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
-        // Earlier versions kept no history.
-        if self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "", let source = self.spec.bootstrap?.restore
-        {
-            known.append(self.fingerprint(of: source, named: ""))
-        }
-        self.status.completedRestores = RestoreHistory(known, self.status.completedRestores).fingerprints
-    }
-
     /// The history of the cluster's data. Before there is any, that of the backups that would be restored.
     var restoreHistory: RestoreHistory {
         let stored = self.lacksData ? self.predecessorSnapshots.last?.labels.completedRestores : nil
@@ -141,9 +147,5 @@ extension DecisionBuilder {
 
     func fingerprint(of source: RestoreSource, named name: String) -> String {
         RestoreHistory.fingerprint(of: source, name: name, for: self.cluster)
-    }
-
-    mutating func recordRestore(_ fingerprint: String) {
-        self.status.completedRestores = RestoreHistory(self.status.completedRestores, [fingerprint]).fingerprints
     }
 }

@@ -5,7 +5,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-extension DecisionBuilder {
+extension RestoreRules {
     // MARK: Beginning
 
     /// Begins the oldest restore that was approved. The others get a report of what they would do.
@@ -14,9 +14,9 @@ extension DecisionBuilder {
     mutating func beginRestore() -> RuleResult? {
         let open = self.openRestores
         let askers = Set(open.map(\.metadata.name))
-        self.memory.attended.formIntersection(askers)
-        self.memory.restoresAfterQuorumLoss.formIntersection(askers)
-        self.memory.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
+        self.state.attended.formIntersection(askers)
+        self.state.restoresAfterQuorumLoss.formIntersection(askers)
+        self.state.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
         for restore in open where !self.hasBegun(restore) && !restore.isAutomatic {
             if self.repeats(restore) {
                 self.followRepeated(restore)
@@ -59,7 +59,7 @@ extension DecisionBuilder {
         }
         switch self.choice(for: restore.spec.source, of: restore) {
         case .known(let choice):
-            self.memory.attended.remove(restore.metadata.name)
+            self.state.attended.remove(restore.metadata.name)
             guard restore.spec.approved else {
                 self.preview(restore, choice)
                 return nil
@@ -67,7 +67,7 @@ extension DecisionBuilder {
             if let difference = self.difference(since: restore, to: choice) { return self.outdate(restore, difference) }
             return self.begin(restore, with: choice)
         case .ask(let action, let why):
-            self.memory.attended.insert(restore.metadata.name)
+            self.state.attended.insert(restore.metadata.name)
             return self.build(restore, with: action, why: why)
         case .missing(let message) where restore.isAutomatic || self.awaitsStore:
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
@@ -91,10 +91,10 @@ extension DecisionBuilder {
         if restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
             !self.isLossPassing
         {
-            self.memory.restoresAfterQuorumLoss.insert(restore.metadata.name)
+            self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
         }
         // A refusal is asked about again, which is no sign that the action had no effect.
-        self.memory.successes[action.id] = nil
+        self.forgetSuccess(of: action)
         if let turn = self.act(action, why: why, yielding: true) { return turn }
         guard restore.spec.approved, !restore.isAutomatic else { return nil }
         let waiting = self.wait("The data of the restore \(restore.metadata.name) is being built.", for: Self.jobInterval)
@@ -119,7 +119,7 @@ extension DecisionBuilder {
             self.beginOperation(choice, for: nil, fingerprint: self.fingerprint(of: source, named: ""))
             return self.takeRestoreStep()
         case .ask(let action, let why):
-            self.memory.successes[action.id] = nil
+            self.forgetSuccess(of: action)
             return self.act(action, why: why)
         case .missing(let message):
             let without = kept.isEmpty ? "the cluster starts empty" : "the cluster starts with the retained data"
@@ -143,7 +143,7 @@ extension DecisionBuilder {
             self.beginOperation(choice, for: nil, fingerprint: RestoreHistory.automatic)
             return self.takeRestoreStep()
         case .ask(let action, let why):
-            self.memory.successes[action.id] = nil
+            self.forgetSuccess(of: action)
             return self.act(action, why: why)
         case .missing(let message):
             self.block(
@@ -167,6 +167,193 @@ extension DecisionBuilder {
         return self.wait("The restore \(name) is starting.", for: .milliseconds(10))
     }
 
+    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?, fingerprint: String?) {
+        var restoration = self.restoration(of: choice, for: restore)
+        restoration.fingerprint = fingerprint
+        if fingerprint == RestoreHistory.automatic { restoration.predecessorUID = choice.resolved.snapshot?.labels.uid }
+        let restored = choice.resolved.snapshot?.labels.completedRestores ?? []
+        self.state.completedRestores = RestoreHistory(restored, self.restoreHistory.fingerprints).fingerprints
+        // Its name must be free on machines that do not answer, too.
+        let unreachable = self.view.members.filter(\.isUnreachable).map(\.name) + self.view.abandoned
+        let name = self.name
+        let free = (1...9).map { "\(name)-\($0)" }.first { !unreachable.contains($0) } ?? "\(name)-1"
+        restoration.member = self.runtime.needsFreshNames ? self.takeNames(1)[0] : free
+        if !unreachable.isEmpty {
+            self.event(
+                "MachinesMissing",
+                "\(unreachable.joined(separator: ", ")) could not be stopped, because their \(self.whereabouts) do "
+                    + "not respond. Anything that clients still write there is lost. They will be stopped when their "
+                    + "\(self.whereabouts) are back.",
+                .warning)
+        }
+        self.state.running = RestoreState.Running(
+            restoration: restoration, step: .stop, startedAt: self.now,
+            intent: "Restore revision \(restoration.revision) from \(choice.origin).")
+        // A preview of the cluster that is now replaced is built again later.
+        self.cancelRestoreJob()
+        self.state.movedAside = []
+        self.state.resolved[choice.question.asker] = nil
+        self.forgetFailures(withReason: ActionError.unrestorable)
+        self.enterRecovery()
+    }
+
+    /// Removes data that was built for a restore which then did not begin, or was cancelled.
+    mutating func discardStagedData() -> RuleResult? {
+        guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
+            self.status.clusterID != nil
+        else { return nil }
+        return self.act(.discardStagedData, why: "No restore needs the staged data.", yielding: true)
+    }
+
+    // MARK: The steps
+
+    /// Stop all, move all aside, write the data of one member, start it. Each step looks at the machine first, so that it can
+    /// be taken again after any crash. Nothing is deleted.
+    mutating func continueRestore() -> RuleResult? {
+        guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
+        if !restoration.discardsMembers, self.holdsOldMembers {
+            restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
+        }
+        self.state.movedAside = []
+        // The members are looked at once more before they are stopped.
+        if operation.step == .stop, restoration.request != nil {
+            restoration.lastSeen = max(restoration.lastSeen, self.status.revision)
+        }
+        self.state.running?.restoration = restoration
+        return self.cancelRestore(restoration) ?? self.beginRestore() ?? self.takeRestoreStep()
+    }
+
+    private mutating func takeRestoreStep() -> RuleResult? {
+        guard let restoration = self.restoration else { return nil }
+        if let failure = restoration.failure { return self.awaitReplacement(because: failure) }
+        switch self.operation?.step {
+        case .stop: return self.stopMembers(restoration)
+        case .moveAside: return self.moveDataAside(restoration)
+        case .restore: return self.restoreData(restoration)
+        default: return self.startRestored(restoration)
+        }
+    }
+
+    /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
+    private mutating func fail(_ restoration: Restoration, because failure: String) -> RuleResult {
+        var failed = restoration
+        failed.failure = failure
+        self.state.running?.restoration = failed
+        self.state.running?.intent = "The restore failed: \(failure)"
+        self.event("RecoveryFailed", "\(restoration.label): \(failure)", .warning)
+        return self.awaitReplacement(because: failure)
+    }
+
+    private mutating func awaitReplacement(because failure: String) -> RuleResult {
+        let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
+        let remedy = "quorate restore \(self.name) plans another restore\(undo)"
+        if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
+            request.status.reason = ActionError.unrestorable
+            self.write(request, .failed, "\(failure). No member is running: \(remedy).")
+        }
+        self.block("Restore", failure, until: remedy)
+        return self.wait("The restore failed, and no member is running.", for: .seconds(1))
+    }
+
+    private mutating func stopMembers(_ restoration: Restoration) -> RuleResult? {
+        self.report(.stopping)
+        let running = self.view.members.filter(\.isRunning).map(\.name)
+        if !running.isEmpty {
+            return self.act(.stop(members: running, grace: .seconds(5)), why: "The old cluster's members are stopped first.")
+        }
+        self.state.running?.step = .moveAside
+        return self.moveDataAside(restoration)
+    }
+
+    private mutating func moveDataAside(_ restoration: Restoration) -> RuleResult? {
+        self.report(.movingAside)
+        if self.view.members.contains(where: \.isRunning) {
+            self.state.running?.step = .stop
+            return self.stopMembers(restoration)
+        }
+        if let next = self.view.members.first(where: { $0.process != nil }) {
+            return self.act(
+                .retire(member: next.name, label: restoration.discardsMembers ? "broken-restore" : restoration.label),
+                why: "The old data is moved aside, never deleted.")
+        }
+        // This step is stored before a new place is made. So from here on no place holds old data.
+        self.state.running?.step = .restore
+        self.forgetReplacedCluster(newToken: restoration.token)
+        return self.wait("The old data has been moved aside.", for: .milliseconds(10))
+    }
+
+    private mutating func restoreData(_ restoration: Restoration) -> RuleResult? {
+        self.report(.restoring)
+        let member = restoration.member
+        if self.isTaken(member) {
+            var renamed = restoration
+            renamed.member = self.takeNames(1)[0]
+            self.state.running?.restoration = renamed
+            return self.wait("The name \(member) is already in use.", for: .milliseconds(10))
+        }
+        guard let process = self.view[member]?.process, !self.awaitsPod(member) else {
+            return self.provision([member], why: "The first member needs a directory and ports.")
+        }
+        switch process.data {
+        case .present:
+            self.state.running?.step = .start
+            return self.startRestored(restoration)
+        case .lost:
+            return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data has disappeared.")
+        case .empty:
+            let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
+            if let failure = self.memory.failures[action.retryID], let name = restoration.request {
+                // Other failures may pass, so they end only a restore whose request was deleted.
+                let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
+                if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
+                    return self.fail(restoration, because: failure.message)
+                }
+            }
+            return self.act(action, why: "The restored data becomes the data of the first member.")
+        }
+    }
+
+    private mutating func startRestored(_ restoration: Restoration) -> RuleResult? {
+        self.report(.starting)
+        let name = restoration.member
+        guard let member = self.view[name], let process = member.process, process.data == .present else {
+            self.state.running?.step = .restore
+            return self.restoreData(restoration)
+        }
+        if !member.isRunning {
+            if let turn = self.issueCertificates() { return turn }
+            guard self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
+            let only = [InitialMember(name: name, peerURL: process.place.peerURL)]
+            let options = self.startOptions(.existing, cluster: only, security: self.wantedSecurity(of: name))
+            return self.act(
+                .start(members: [self.memberStart(name, options)]),
+                why: "The restored member is started.")
+        }
+        guard self.view.isQuorate, let clusterID = self.view.clusterID else {
+            return self.wait("Waiting for the restored member to become the leader.")
+        }
+        self.beginTimeline(of: clusterID)
+        // The member's place records what was restored.
+        let restored = process.origin
+        self.state.lastRestore = LastRestore(
+            name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
+        self.state.lastRestore?.movedAsideAs = restoration.inheritedLabel
+        self.state.lastRestore?.predecessorUID = restoration.predecessorUID
+        if let fingerprint = restoration.fingerprint { self.recordRestore(fingerprint) }
+        if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.state.lastRestore?.sourceClusterID = source }
+        self.report(.growing, restored)
+        let loss = restoration.summary(restored: restored?.revision ?? restoration.revision)
+        // No restore's report names it where the spec asked.
+        let aside = restoration.request == nil ? restoration.movedAside : []
+        let kept = aside.isEmpty ? "" : " The previous data is in \(aside.joined(separator: ", "))."
+        self.event("RecoverySucceeded", "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
+        self.state.running = nil
+        return self.wait(
+            "The restored member is the leader. The cluster now scales up to \(self.spec.replicas).", for: .milliseconds(10))
+    }
+}
+
+extension RuleContext {
     /// Whether the surviving logs and the archive are restored with the snapshot: when the cluster has no quorum, and the
     /// request names no source.
     func bringsBackAll(_ restore: EtcdRestore) -> Bool {
@@ -207,201 +394,10 @@ extension DecisionBuilder {
         return restoration
     }
 
-    private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?, fingerprint: String?) {
-        var restoration = self.restoration(of: choice, for: restore)
-        restoration.fingerprint = fingerprint
-        if fingerprint == RestoreHistory.automatic { restoration.predecessorUID = choice.resolved.snapshot?.labels.uid }
-        let restored = choice.resolved.snapshot?.labels.completedRestores ?? []
-        self.status.completedRestores = RestoreHistory(restored, self.restoreHistory.fingerprints).fingerprints
-        // Its name must be free on machines that do not answer, too.
-        let unreachable = self.view.members.filter(\.isUnreachable).map(\.name) + self.view.abandoned
-        let name = self.name
-        let free = (1...9).map { "\(name)-\($0)" }.first { !unreachable.contains($0) } ?? "\(name)-1"
-        restoration.member = self.runtime.needsFreshNames ? self.takeNames(1)[0] : free
-        if !unreachable.isEmpty {
-            self.event(
-                "MachinesMissing",
-                "\(unreachable.joined(separator: ", ")) could not be stopped, because their \(self.whereabouts) do "
-                    + "not respond. Anything that clients still write there is lost. They will be stopped when their "
-                    + "\(self.whereabouts) are back.",
-                .warning)
-        }
-        self.begin(
-            .restore(restoration), step: .stop, intent: "Restore revision \(restoration.revision) from \(choice.origin).")
-        // A preview of the cluster that is now replaced is built again later.
-        self.cancelJob(.restore)
-        self.memory.movedAside = []
-        self.memory.resolved[choice.question.asker] = nil
-        self.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
-        self.status.phase = .recovering
-    }
-
-    /// Removes data that was built for a restore which then did not begin, or was cancelled.
-    mutating func discardStagedData() -> RuleResult? {
-        guard self.memory.hasStagedData, self.operation == nil, !self.openRestores.contains(where: \.spec.approved),
-            self.status.clusterID != nil
-        else { return nil }
-        return self.act(.discardStagedData, why: "No restore needs the staged data.", yielding: true)
-    }
-
-    // MARK: The steps
-
-    /// Stop all, move all aside, write the data of one member, start it. Each step looks at the machine first, so that it can
-    /// be taken again after any crash. Nothing is deleted.
-    mutating func continueRestore() -> RuleResult? {
-        guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
-        if !restoration.discardsMembers, self.holdsOldMembers {
-            restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
-        }
-        self.memory.movedAside = []
-        // The members are looked at once more before they are stopped.
-        if operation.step == .stop, restoration.request != nil {
-            restoration.lastSeen = max(restoration.lastSeen, self.status.revision)
-        }
-        self.operation?.change = .restore(restoration)
-        return self.cancelRestore(restoration) ?? self.beginRestore() ?? self.takeRestoreStep()
-    }
-
     /// Whether the members that have places are still those of the cluster that the restore under way replaces.
     var holdsOldMembers: Bool {
         (self.operation?.step == .stop || self.operation?.step == .moveAside) && self.restoration?.discardsMembers == false
     }
-
-    private mutating func takeRestoreStep() -> RuleResult? {
-        guard let restoration = self.restoration else { return nil }
-        if let failure = restoration.failure { return self.awaitReplacement(because: failure) }
-        switch self.operation?.step {
-        case .stop: return self.stopMembers(restoration)
-        case .moveAside: return self.moveDataAside(restoration)
-        case .restore: return self.restoreData(restoration)
-        default: return self.startRestored(restoration)
-        }
-    }
-
-    /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
-    private mutating func fail(_ restoration: Restoration, because failure: String) -> RuleResult {
-        var failed = restoration
-        failed.failure = failure
-        self.operation?.change = .restore(failed)
-        self.operation?.intent = "The restore failed: \(failure)"
-        self.event("RecoveryFailed", "\(restoration.label): \(failure)", .warning)
-        return self.awaitReplacement(because: failure)
-    }
-
-    private mutating func awaitReplacement(because failure: String) -> RuleResult {
-        let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
-        let remedy = "quorate restore \(self.name) plans another restore\(undo)"
-        if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
-            request.status.reason = ActionError.unrestorable
-            self.write(request, .failed, "\(failure). No member is running: \(remedy).")
-        }
-        self.block("Restore", failure, until: remedy)
-        return self.wait("The restore failed, and no member is running.", for: .seconds(1))
-    }
-
-    private mutating func stopMembers(_ restoration: Restoration) -> RuleResult? {
-        self.report(.stopping)
-        let running = self.view.members.filter(\.isRunning).map(\.name)
-        if !running.isEmpty {
-            return self.act(.stop(members: running, grace: .seconds(5)), why: "The old cluster's members are stopped first.")
-        }
-        self.operation?.step = .moveAside
-        return self.moveDataAside(restoration)
-    }
-
-    private mutating func moveDataAside(_ restoration: Restoration) -> RuleResult? {
-        self.report(.movingAside)
-        if self.view.members.contains(where: \.isRunning) {
-            self.operation?.step = .stop
-            return self.stopMembers(restoration)
-        }
-        if let next = self.view.members.first(where: { $0.process != nil }) {
-            return self.act(
-                .retire(member: next.name, label: restoration.discardsMembers ? "broken-restore" : restoration.label),
-                why: "The old data is moved aside, never deleted.")
-        }
-        // This step is stored before a new place is made. So from here on no place holds old data.
-        self.operation?.step = .restore
-        self.status.clusterID = nil
-        self.status.token = restoration.token
-        self.status.members = []
-        return self.wait("The old data has been moved aside.", for: .milliseconds(10))
-    }
-
-    private mutating func restoreData(_ restoration: Restoration) -> RuleResult? {
-        self.report(.restoring)
-        let member = restoration.member
-        if self.isTaken(member) {
-            var renamed = restoration
-            renamed.member = self.takeNames(1)[0]
-            self.operation?.change = .restore(renamed)
-            return self.wait("The name \(member) is already in use.", for: .milliseconds(10))
-        }
-        guard let process = self.view[member]?.process, !self.awaitsPod(member) else {
-            return self.provision([member], why: "The first member needs a directory and ports.")
-        }
-        switch process.data {
-        case .present:
-            self.operation?.step = .start
-            return self.startRestored(restoration)
-        case .lost:
-            return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data has disappeared.")
-        case .empty:
-            let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
-            if let failure = self.memory.failures[action.retryID], let name = restoration.request {
-                // Other failures may pass, so they end only a restore whose request was deleted.
-                let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
-                if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
-                    return self.fail(restoration, because: failure.message)
-                }
-            }
-            return self.act(action, why: "The restored data becomes the data of the first member.")
-        }
-    }
-
-    private mutating func startRestored(_ restoration: Restoration) -> RuleResult? {
-        self.report(.starting)
-        let name = restoration.member
-        guard let member = self.view[name], let process = member.process, process.data == .present else {
-            self.operation?.step = .restore
-            return self.restoreData(restoration)
-        }
-        if !member.isRunning {
-            if let turn = self.issueCertificates() { return turn }
-            guard self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
-            let only = [InitialMember(name: name, peerURL: process.place.peerURL)]
-            let options = self.startOptions(.existing, cluster: only, security: self.wantedSecurity(of: name))
-            return self.act(
-                .start(members: [self.memberStart(name, options)]),
-                why: "The restored member is started.")
-        }
-        guard self.view.isQuorate, let clusterID = self.view.clusterID else {
-            return self.wait("Waiting for the restored member to become the leader.")
-        }
-        self.status.clusterID = String(clusterID, radix: 16)
-        (self.status.revision, self.memory.revision) = (self.view.revision, self.view.revision)
-        // The member's place records what was restored.
-        let restored = process.origin
-        self.status.lastRestore = LastRestore(
-            name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
-        self.status.lastRestore?.movedAsideAs = restoration.inheritedLabel
-        self.status.lastRestore?.predecessorUID = restoration.predecessorUID
-        if let fingerprint = restoration.fingerprint { self.recordRestore(fingerprint) }
-        if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.status.lastRestore?.sourceClusterID = source }
-        // What is written from here on is in no backup yet: the next snapshot is due at once.
-        self.status.backup.recoveryWindow = nil
-        self.status.backup.lastScheduledTime = nil
-        self.report(.growing, restored)
-        let loss = restoration.summary(restored: restored?.revision ?? restoration.revision)
-        // No restore's report names it where the spec asked.
-        let aside = restoration.request == nil ? restoration.movedAside : []
-        let kept = aside.isEmpty ? "" : " The previous data is in \(aside.joined(separator: ", "))."
-        self.event("RecoverySucceeded", "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
-        self.operation = nil
-        return self.wait(
-            "The restored member is the leader. The cluster now scales up to \(self.spec.replicas).", for: .milliseconds(10))
-    }
-
 }
 
 extension EtcdRestore {

@@ -29,9 +29,20 @@ enum RestoreChoiceResult {
     case missing(String)
 }
 
-extension DecisionBuilder {
+extension RestoreRules {
+    /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
+    func awaitsArchive(_ restore: EtcdRestore) -> Bool {
+        guard restore.spec.source.target != .latest, self.view.isQuorate, let archive = self.input.observed.archive,
+            archive.failure == nil || archive.spool != nil, let asked = restore.metadata.creationTimestamp
+        else { return false }
+        let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
+        return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
+    }
+}
+
+extension RuleContext {
     /// How long a refusal stands for a restore that no person would ask for again.
-    private static let refusalLifetime: Duration = .seconds(30)
+    private static var refusalLifetime: Duration { .seconds(30) }
 
     /// Finds the data that a restore begins with, and the revision that its target means. The catalog of the backup store
     /// chooses the files, when the action is carried out.
@@ -160,20 +171,11 @@ extension DecisionBuilder {
     var unreadableStore: String {
         "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")"
     }
-
-    /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
-    func awaitsArchive(_ restore: EtcdRestore) -> Bool {
-        guard restore.spec.source.target != .latest, self.view.isQuorate, let archive = self.input.observed.archive,
-            archive.failure == nil || archive.spool != nil, let asked = restore.metadata.creationTimestamp
-        else { return false }
-        let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
-        return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
-    }
 }
 
 // MARK: What was shown is what happens
 
-extension DecisionBuilder {
+extension RestoreRules {
     /// How the cluster stands, for a plan that is shown now.
     var basis: RestoreBasis {
         let isQuorate = self.view.isQuorate

@@ -6,7 +6,7 @@ public import Resources
 
 // The plan and the report of a restore. Both are made from the same values, so they agree.
 
-extension DecisionBuilder {
+extension RestoreRules {
     /// Completes the restores whose cluster has grown to its size.
     mutating func completeGrownRestores() {
         let wanted = self.spec.replicas

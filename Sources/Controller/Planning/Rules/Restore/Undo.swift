@@ -5,7 +5,31 @@ internal import Resources
 internal import Runtimes
 
 /// Taking a restore back: what it moved aside is brought back by another one.
-extension DecisionBuilder {
+extension RestoreRules {
+    // MARK: Cancelling
+
+    /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
+    /// again, as any that do not run.
+    mutating func cancelRestore(_ restoration: Restoration) -> RuleResult? {
+        guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
+            let name = restoration.request, restoration.inheritedLabel == nil
+        else { return nil }
+        let request = self.input.requests.restores.first { $0.metadata.name == name }
+        if request?.isWanted == true { return nil }
+        let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
+        guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
+        let message = "Cancelled before any data was moved aside. The old members are restarted."
+        if var request {
+            request.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
+            self.write(request, .failed, message)
+        }
+        self.event("RecoveryCancelled", "\(name): \(message)")
+        self.state.running = nil
+        return self.wait("The restore \(name) was cancelled.", for: .milliseconds(10))
+    }
+}
+
+extension RuleContext {
     /// What the last restore in place moved aside and is still there: of each member the newest.
     var lastMovedAside: [RemovedData] {
         guard let removed = self.input.observed.removed else { return [] }
@@ -26,10 +50,10 @@ extension DecisionBuilder {
     }
 
     /// The label of what is moved aside for `spec.bootstrap.restore`.
-    static let bootstrapLabel = "restore"
+    static var bootstrapLabel: String { "restore" }
 
     /// What else members' data is moved aside for. See `clearPlace`, and the runtime.
-    private static let otherLabels: Set = ["leftover", "unwanted", "removed", "broken-restore", "unknown", "deleted"]
+    private static var otherLabels: Set<String> { ["leftover", "unwanted", "removed", "broken-restore", "unknown", "deleted"] }
 
     private static func isMemberID(_ label: String) -> Bool {
         label.utf8.count >= 8 && UInt64(label, radix: 16) != nil
@@ -53,27 +77,6 @@ extension DecisionBuilder {
         return
             " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: the host does not respond, or "
             + "its agent is too old."
-    }
-
-    // MARK: Cancelling
-
-    /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
-    /// again, as any that do not run.
-    mutating func cancelRestore(_ restoration: Restoration) -> RuleResult? {
-        guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
-            let name = restoration.request, restoration.inheritedLabel == nil
-        else { return nil }
-        let request = self.input.requests.restores.first { $0.metadata.name == name }
-        if request?.isWanted == true { return nil }
-        let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
-        guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }
-        let message = "Cancelled before any data was moved aside. The old members are restarted."
-        if var request {
-            request.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
-            self.write(request, .failed, message)
-        }
-        self.event("RecoveryCancelled", "\(name): \(message)")
-        return self.endOperation("The restore \(name) was cancelled.")
     }
 }
 

@@ -4,24 +4,7 @@ internal import Resources
 // Members that refuse the controller. A refusal is an answer: such a member runs, and what is wrong, if anything, is between
 // it and the controller. So it is neither restarted nor replaced, and its cluster is not restored.
 
-extension DecisionBuilder {
-    /// What etcd says to a controller that is none of its users; nil where it has no users, or nobody could be asked.
-    var userRefusal: String? {
-        self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.needsUser)?.failure
-    }
-
-    /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
-    var withheld: (member: String, refusal: Refusal)? {
-        if !self.view.isQuorate, let leader = self.view.leader, let message = self.input.observed.userRefusal {
-            return (leader, .user(message))
-        }
-        guard !self.view.isServing, let member = self.view.voters.first(where: { $0.refusal != nil }),
-            let refusal = member.refusal
-        else { return nil }
-        let following = self.view.voters.count(where: \.mayFollow)
-        return following >= ClusterView.quorum(of: self.view.voters.count) ? (member.name, refusal) : nil
-    }
-
+extension SecurityRules {
     /// Keeps a cluster that runs from being taken for a lost one, because it does not let the controller in.
     mutating func waitForAccess() -> RuleResult? {
         guard !self.view.isQuorate else { return nil }
@@ -41,27 +24,24 @@ extension DecisionBuilder {
         case .stranger: "no other program listens on that port"
         }
     }
+}
 
-    /// Says which change of members is due, and does not begin it: etcd would refuse it midway.
-    /// - Parameter next: What would be done.
-    mutating func withholdChange(because refusal: String, _ next: (inout DecisionBuilder) -> RuleResult?) {
-        var trial = self
-        guard next(&trial) != nil else { return }
-        let intent = trial.operation.map { $0.member == nil ? "" : "\($0.intent) " } ?? ""
-        self.block("Change members", "\(intent)etcd refuses the controller: \(refusal)", until: self.userRemedy)
+extension RuleContext {
+    /// What etcd says to a controller that is none of its users; nil where it has no users, or nobody could be asked.
+    var userRefusal: String? {
+        self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.needsUser)?.failure
     }
 
-    /// A restore would end with a cluster that refuses the controller as well, and could not grow: that is for a person.
-    mutating func leaveRestoreToPerson() -> RuleResult? {
-        guard let member = self.view.voters.first(where: { $0.refusal != nil }), let refusal = member.refusal else {
-            return nil
+    /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
+    var withheld: (member: String, refusal: Refusal)? {
+        if !self.view.isQuorate, let leader = self.view.leader, let message = self.input.observed.userRefusal {
+            return (leader, .user(message))
         }
-        // Without a quorum nobody can log in. Afterwards the controller can: it has root's password.
-        if case .user = refusal, let root = self.input.observed.root, root.login != .refused { return nil }
-        self.block(
-            "Restore", "\(member.name) is running, but refuses the controller: \(refusal.message)",
-            until: "it accepts the controller, or you restore the cluster")
-        return self.wait("\(member.name) refuses the controller, so nothing is restored automatically.", for: .seconds(1))
+        guard !self.view.isServing, let member = self.view.voters.first(where: { $0.refusal != nil }),
+            let refusal = member.refusal
+        else { return nil }
+        let following = self.view.voters.count(where: \.mayFollow)
+        return following >= ClusterView.quorum(of: self.view.voters.count) ? (member.name, refusal) : nil
     }
 
     /// The certificate that the controller issues to itself is root's, who may do everything.

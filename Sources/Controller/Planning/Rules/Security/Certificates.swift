@@ -17,77 +17,13 @@ internal import Runtimes
 //
 // Each of these steps takes a quorum. Without one, members start as they last ran: so they understood each other.
 
-extension DecisionBuilder {
-    var places: [MemberView] { self.view.members.filter { $0.process != nil } }
-
-    /// All authorities, oldest first, as the name of the file that holds them.
-    var trust: String {
-        (self.input.observed.authorities ?? []).map { String($0.id.prefix(8)) }.joined(separator: "-")
-    }
-
+extension SecurityRules {
     /// Whether the spec leaves certificates to the controller.
     private var mayIssue: Bool { self.spec.tls.map { $0.client == nil || $0.peer == nil } ?? false }
 
     /// Whether members take certificates that the controller issues: for as long as they run with some, also against the spec.
     var issuesCertificates: Bool {
         self.mayIssue || self.places.contains { $0.process?.security?.usesIssuedFiles == true }
-    }
-
-    /// How the spec wants members to be in the end.
-    /// - Parameter trust: The authorities whose file the member has.
-    private func finalSecurity(trust: String) -> MemberSecurity? {
-        guard let tls = self.spec.tls else { return nil }
-        let places = ClusterPaths(self.cluster)
-        var security = MemberSecurity(
-            clients: tls.allowClearText ? .either : .tls, servesPeers: true,
-            clientFiles: tls.client.map { places.files($0) } ?? .issued(trust: trust),
-            peerFiles: tls.peer.map { places.files($0) } ?? .issued(trust: trust))
-        let adopted = (self.input.observed.authorities ?? []).filter(\.isAdopted).map { $0.id.prefix(8) }
-        if tls.peer == nil, trust.split(separator: "-").contains(where: adopted.contains) { security.takesAnyPeerName = true }
-        return security
-    }
-
-    /// How a member is to run now, given how the others do.
-    func wantedSecurity(of name: String) -> MemberSecurity? {
-        let process = self.view[name]?.process
-        let own = process?.security
-        var others = self.places.filter { $0.name != name }.map { $0.process?.security }
-        // Members of an adopted cluster that speak clear text reach nobody over TLS.
-        let callsInClear = self.view.listed.contains { member in
-            member.isAdopted && !(member.entry?.peerURLs.allSatisfy { $0.hasPrefix("https://") } ?? true)
-        }
-        if callsInClear { others.append(nil) }
-        let isCalledSo = (others + [own]).contains { $0?.servesPeers == true }
-        guard var wanted = self.finalSecurity(trust: process?.certificates?.trust ?? self.trust) else {
-            // Some members are still called over TLS, which takes certificates.
-            guard isCalledSo, var kept = own ?? others.compactMap(\.self).first else { return nil }
-            kept.clients = .clearText
-            kept.servesPeers = false
-            return kept
-        }
-        if others.allSatisfy({ $0?.peerFiles.isCompatible(with: wanted.peerFiles) == true }) { return wanted }
-        wanted.servesPeers = false
-        // While members are called over TLS, certificates that the others do not believe would cut them off.
-        if isCalledSo, let own, !own.peerFiles.isCompatible(with: wanted.peerFiles) { wanted.peerFiles = own.peerFiles }
-        return wanted
-    }
-
-    /// How a member is started whose process ended: with a quorum, as etcd's list says that it is reached. Without one that
-    /// list is not known, and no other member may understand what the spec says by now.
-    func startSecurity(of member: MemberView?) -> MemberSecurity? {
-        guard let member else { return nil }
-        guard self.view.isQuorate else { return member.process?.security?.trusting(member.process?.certificates?.trust) }
-        var wanted = self.wantedSecurity(of: member.name)
-        if let url = member.entry?.peerURLs.first { wanted?.servesPeers = url.hasPrefix("https://") }
-        return wanted
-    }
-
-    /// Where others are to reach a member, when that differs from what etcd's list says.
-    func newPeerURL(of member: MemberView) -> String? {
-        guard let entry = member.entry, let listed = entry.peerURLs.first, let place = member.process?.place else { return nil }
-        let scheme = self.wantedSecurity(of: member.name)?.servesPeers == true ? "https://" : "http://"
-        guard !listed.hasPrefix(scheme), let separator = place.peerURL.firstRange(of: "://") else { return nil }
-        return scheme + place.peerURL[separator.upperBound...]
     }
 
     // MARK: Issued certificates
@@ -250,12 +186,78 @@ extension DecisionBuilder {
 
     /// Reports the authorities, and when the first certificate ends.
     mutating func reportCertificates() {
-        guard self.spec.tls != nil else { return self.status.tls = nil }
+        guard self.spec.tls != nil else { return self.state.tls = nil }
         var status = self.status.tls ?? TLSStatus()
         if let authorities = self.input.observed.authorities, self.lostAuthority == nil { status.authorities = authorities }
         let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
         status.certificateExpiry = (issued + self.input.observed.certificateFiles.values).min() ?? status.certificateExpiry
-        self.status.tls = status
+        self.state.tls = status
+    }
+}
+
+extension RuleContext {
+    var places: [MemberView] { self.view.members.filter { $0.process != nil } }
+
+    /// All authorities, oldest first, as the name of the file that holds them.
+    var trust: String {
+        (self.input.observed.authorities ?? []).map { String($0.id.prefix(8)) }.joined(separator: "-")
+    }
+
+    /// How the spec wants members to be in the end.
+    /// - Parameter trust: The authorities whose file the member has.
+    private func finalSecurity(trust: String) -> MemberSecurity? {
+        guard let tls = self.spec.tls else { return nil }
+        let places = ClusterPaths(self.cluster)
+        var security = MemberSecurity(
+            clients: tls.allowClearText ? .either : .tls, servesPeers: true,
+            clientFiles: tls.client.map { places.files($0) } ?? .issued(trust: trust),
+            peerFiles: tls.peer.map { places.files($0) } ?? .issued(trust: trust))
+        let adopted = (self.input.observed.authorities ?? []).filter(\.isAdopted).map { $0.id.prefix(8) }
+        if tls.peer == nil, trust.split(separator: "-").contains(where: adopted.contains) { security.takesAnyPeerName = true }
+        return security
+    }
+
+    /// How a member is to run now, given how the others do.
+    func wantedSecurity(of name: String) -> MemberSecurity? {
+        let process = self.view[name]?.process
+        let own = process?.security
+        var others = self.places.filter { $0.name != name }.map { $0.process?.security }
+        // Members of an adopted cluster that speak clear text reach nobody over TLS.
+        let callsInClear = self.view.listed.contains { member in
+            member.isAdopted && !(member.entry?.peerURLs.allSatisfy { $0.hasPrefix("https://") } ?? true)
+        }
+        if callsInClear { others.append(nil) }
+        let isCalledSo = (others + [own]).contains { $0?.servesPeers == true }
+        guard var wanted = self.finalSecurity(trust: process?.certificates?.trust ?? self.trust) else {
+            // Some members are still called over TLS, which takes certificates.
+            guard isCalledSo, var kept = own ?? others.compactMap(\.self).first else { return nil }
+            kept.clients = .clearText
+            kept.servesPeers = false
+            return kept
+        }
+        if others.allSatisfy({ $0?.peerFiles.isCompatible(with: wanted.peerFiles) == true }) { return wanted }
+        wanted.servesPeers = false
+        // While members are called over TLS, certificates that the others do not believe would cut them off.
+        if isCalledSo, let own, !own.peerFiles.isCompatible(with: wanted.peerFiles) { wanted.peerFiles = own.peerFiles }
+        return wanted
+    }
+
+    /// How a member is started whose process ended: with a quorum, as etcd's list says that it is reached. Without one that
+    /// list is not known, and no other member may understand what the spec says by now.
+    func startSecurity(of member: MemberView?) -> MemberSecurity? {
+        guard let member else { return nil }
+        guard self.view.isQuorate else { return member.process?.security?.trusting(member.process?.certificates?.trust) }
+        var wanted = self.wantedSecurity(of: member.name)
+        if let url = member.entry?.peerURLs.first { wanted?.servesPeers = url.hasPrefix("https://") }
+        return wanted
+    }
+
+    /// Where others are to reach a member, when that differs from what etcd's list says.
+    func newPeerURL(of member: MemberView) -> String? {
+        guard let entry = member.entry, let listed = entry.peerURLs.first, let place = member.process?.place else { return nil }
+        let scheme = self.wantedSecurity(of: member.name)?.servesPeers == true ? "https://" : "http://"
+        guard !listed.hasPrefix(scheme), let separator = place.peerURL.firstRange(of: "://") else { return nil }
+        return scheme + place.peerURL[separator.upperBound...]
     }
 
     /// What is wrong with the certificates, or will be soon.

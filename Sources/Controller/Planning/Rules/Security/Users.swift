@@ -5,7 +5,7 @@ internal import Runtimes
 
 // etcd's users, where the spec has `auth`. Without it they are left to people.
 
-extension DecisionBuilder {
+extension SecurityRules {
     /// Has etcd ask everybody for a user, and gives root the password that the spec names.
     mutating func keepUsers() -> RuleResult? {
         guard let auth = self.spec.auth, self.view.isQuorate, let root = self.input.observed.root else { return nil }
@@ -31,21 +31,6 @@ extension DecisionBuilder {
         return self.wait("The cluster cannot be created without the root password: \(failure).", for: .seconds(1))
     }
 
-    /// Whether the cluster must not be reported as available, because it is to have users and is open to everybody. One that was
-    /// available before it got `spec.auth` stays so.
-    var awaitsAuthentication: Bool {
-        self.spec.auth != nil && !self.isAdopting && self.input.observed.isAuthEnabled != true
-            && !self.cluster.status.conditions.contains { $0.type == "Available" && $0.status == .true }
-    }
-
-    /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.
-    func usersNote(of choice: RestoreChoice) -> String {
-        guard choice.resolved.isAuthEnabled else { return "" }
-        let isRoot = self.spec.auth != nil || self.spec.tls != nil
-        return " Authentication is enabled in this data: users and passwords revert to what they were"
-            + (isRoot ? "." : ", and the cluster has one member until spec.auth provides the root password.")
-    }
-
     private mutating func enableAuthentication(_ auth: AuthSpec) -> RuleResult? {
         let what = "Enable authentication"
         // The members of a cluster that is to speak TLS get the password over that.
@@ -65,5 +50,22 @@ extension DecisionBuilder {
             .enableAuthentication(via: self.view.endpoints),
             why: "spec.auth is set, and anyone can read and write until authentication is enabled. The root "
                 + "password comes from \(auth.place).", yielding: true)
+    }
+}
+
+extension RuleContext {
+    /// Whether the cluster must not be reported as available, because it is to have users and is open to everybody. One that was
+    /// available before it got `spec.auth` stays so.
+    var awaitsAuthentication: Bool {
+        self.spec.auth != nil && !self.isAdopting && self.input.observed.isAuthEnabled != true
+            && !self.cluster.status.conditions.contains { $0.type == "Available" && $0.status == .true }
+    }
+
+    /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.
+    func usersNote(of choice: RestoreChoice) -> String {
+        guard choice.resolved.isAuthEnabled else { return "" }
+        let isRoot = self.spec.auth != nil || self.spec.tls != nil
+        return " Authentication is enabled in this data: users and passwords revert to what they were"
+            + (isRoot ? "." : ", and the cluster has one member until spec.auth provides the root password.")
     }
 }

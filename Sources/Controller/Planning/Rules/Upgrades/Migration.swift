@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import Resources
 
-extension DecisionBuilder {
+extension MembershipRules {
     /// Holds up the next step of an adoption, an engine change or an upgrade until the new members are known to have the data of
     /// the old ones. Releases can apply the same WAL differently, and the old members are the only copy of the original.
     /// - Parameters:

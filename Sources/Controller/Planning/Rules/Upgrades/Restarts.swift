@@ -8,25 +8,12 @@ internal import Runtimes
 // and never just for a newer program. An order names processes, not times: clocks of machines differ, and a process that is
 // there no longer was ended, whoever did it. So an order counts once, and a controller that takes over knows how far it is.
 
-extension DecisionBuilder {
-    /// Whether a member's program was replaced since it started; nil where that is not known.
-    func runsOldProgram(_ member: MemberView) -> Bool? {
-        guard let process = member.process, !member.isUnreachable else { return nil }
-        // One that is to run another engine is restarted for that.
-        guard process.pid != nil, !self.runsOtherEngine(member) else { return false }
-        return process.installed?.isOther(than: member.response?.version)
-    }
-
-    /// Whether a person ordered to restart the member, and it still runs as it did then.
-    func isRestartRequested(_ member: MemberView) -> Bool {
-        self.status.restart?.waiting[member.name] != nil
-    }
-
+extension MembershipRules {
     /// Takes up an order to restart members, once, and finds out who is still to be restarted.
     mutating func followRestartRequest() {
         guard let order = RestartRequest(self.cluster.metadata.annotations[RestartRequest.annotation]) else {
             // Who removes the annotation takes back what was not done yet.
-            self.status.restart?.waiting = [:]
+            self.state.restart?.waiting = [:]
             return
         }
         // What cannot be seen may still run.
@@ -41,7 +28,7 @@ extension DecisionBuilder {
             restart.order = order.text
             self.take(order, &restart)
         }
-        self.status.restart = restart
+        self.state.restart = restart
         self.reportRestartDelay()
     }
 
@@ -95,4 +82,19 @@ extension DecisionBuilder {
     }
 
     static let restartOrdered = "Restart as requested"
+}
+
+extension RuleContext {
+    /// Whether a member's program was replaced since it started; nil where that is not known.
+    func runsOldProgram(_ member: MemberView) -> Bool? {
+        guard let process = member.process, !member.isUnreachable else { return nil }
+        // One that is to run another engine is restarted for that.
+        guard process.pid != nil, !self.runsOtherEngine(member) else { return false }
+        return process.installed?.isOther(than: member.response?.version)
+    }
+
+    /// Whether a person ordered to restart the member, and it still runs as it did then.
+    func isRestartRequested(_ member: MemberView) -> Bool {
+        self.status.restart?.waiting[member.name] != nil
+    }
 }

@@ -28,21 +28,7 @@ extension MemberView {
     fileprivate var lastEngine: EngineChoice? { self.process?.lastEngine }
 }
 
-extension DecisionBuilder {
-    /// Why no member may be moved to the engine that the spec names: its data is of a release that this one cannot follow on.
-    var versionRefusal: String? {
-        let members = self.view.members.filter { !$0.isFormer }.map { member in
-            var status = member.previous ?? MemberStatus(name: member.name)
-            if let response = member.response { status.version = response.version }
-            if let engine = member.process?.engine ?? member.lastEngine?.type { status.engine = engine.rawValue }
-            return status
-        }
-        return self.spec.engine.refusal(of: members)
-    }
-
-    /// Whether the spec names an earlier release than some member runs.
-    var goesBack: Bool { self.view.members.contains { ($0.level ?? self.spec.engine.level) > self.spec.engine.level } }
-
+extension MembershipRules {
     /// Where the cluster was asked to go back to; nil where no downgrade is under way.
     private var downgradeTarget: EtcdLevel? {
         // A member that lags behind tells what was. Those of 3.5 tell nothing.
@@ -117,6 +103,28 @@ extension DecisionBuilder {
 
     // MARK: Which engine a member is started with
 
+    /// Why a member that does not run is not started: no engine is known that reads its data.
+    func startRefusal(of member: MemberView) -> String? {
+        guard member.process?.data == .present, member.lastEngine == nil else { return nil }
+        return self.versionRefusal
+    }
+}
+
+extension RuleContext {
+    /// Why no member may be moved to the engine that the spec names: its data is of a release that this one cannot follow on.
+    var versionRefusal: String? {
+        let members = self.view.members.filter { !$0.isFormer }.map { member in
+            var status = member.previous ?? MemberStatus(name: member.name)
+            if let response = member.response { status.version = response.version }
+            if let engine = member.process?.engine ?? member.lastEngine?.type { status.engine = engine.rawValue }
+            return status
+        }
+        return self.spec.engine.refusal(of: members)
+    }
+
+    /// Whether the spec names an earlier release than some member runs.
+    var goesBack: Bool { self.view.members.contains { ($0.level ?? self.spec.engine.level) > self.spec.engine.level } }
+
     var wantedEngine: EngineChoice { ClusterPaths(self.cluster).cluster.engine }
 
     /// The engine that a member is started with: the spec's. Without a quorum it is the one that it ran last, since another is
@@ -164,11 +172,5 @@ extension DecisionBuilder {
         let isBeforeLast = rejectsV2 && levels.contains { $0 < wanted }
         guard isBeforeReturn || isBeforeLast || self.versionRefusal != nil else { return nil }
         return others.compactMap(\.lastEngine).first { !isBeforeLast || $0.level < wanted }
-    }
-
-    /// Why a member that does not run is not started: no engine is known that reads its data.
-    func startRefusal(of member: MemberView) -> String? {
-        guard member.process?.data == .present, member.lastEngine == nil else { return nil }
-        return self.versionRefusal
     }
 }

@@ -10,7 +10,7 @@ struct TroubleVerdict: Hashable {
     var message: String
 }
 
-extension DecisionBuilder {
+extension HealthRules {
     /// How long after its start a controller believes what was known before: so long it needs to measure.
     private static let troubleMemory: Duration = .seconds(300)
 
@@ -18,12 +18,12 @@ extension DecisionBuilder {
     mutating func followTroubles() {
         // New members may have the names of those before a restore.
         if self.operation?.type == .restore {
-            self.memory.data = DataCheck()
+            self.state.data = DataCheck()
         } else {
-            self.memory.data.follow(self.input.observed.comparison)
+            self.state.data.follow(self.input.observed.comparison)
         }
-        self.memory.data.note(self.condemned.map(\.name), at: self.now)
-        self.memory.troublesSince = self.memory.troublesSince ?? self.now
+        self.state.data.note(self.condemned.map(\.name), at: self.now)
+        self.state.troublesSince = self.memory.troublesSince ?? self.now
     }
 
     /// Judges all kinds of troubles, and tells of each that begins.
@@ -37,7 +37,7 @@ extension DecisionBuilder {
             if verdict.status == .true, before?.status != .true {
                 self.event(kind.type, verdict.message, .warning, series: kind.type)
             }
-            self.troubles.append(verdict)
+            self.state.troubles.append(verdict)
         }
     }
 }
@@ -81,9 +81,13 @@ extension Conditions {
 
 // MARK: Members that differ
 
-extension DecisionBuilder {
+extension HealthRules {
+    private var condemned: [MemberView] { self.view.voters.filter { self.isCondemned($0) } }
+}
+
+extension RuleContext {
     /// What the status says of a member that differs.
-    static let differingData = "its data differs from that of the others"
+    static var differingData: String { "its data differs from that of the others" }
 
     /// Voters whose data differs from that of a majority. Until a new controller has compared it, they are those of the status.
     var differing: [MemberView] {
@@ -98,14 +102,6 @@ extension DecisionBuilder {
     /// Whether a member may go for its data alone. The status is no proof: what it says may be from long ago.
     func isCondemned(_ member: MemberView) -> Bool {
         self.operation?.type != .restore && self.memory.data.condemns(member.id)
-    }
-
-    private var condemned: [MemberView] { self.view.voters.filter { self.isCondemned($0) } }
-
-    /// Lets another member lead where the one that leads differs: a new one would get its data.
-    mutating func leadWithRightData() -> RuleResult? {
-        guard let leader = self.differing.first(where: { $0.name == self.view.leader }) else { return nil }
-        return self.moveLeaderAway(from: leader)
     }
 }
 

@@ -5,29 +5,30 @@ internal import Resources
 
 /// An order counts once, and has an end. What cannot be done now is refused: were it to wait for better times, it would be
 /// done when nobody expects it, and a restore would bring old data back over new.
-extension DecisionBuilder {
-    /// The restores that are not over, as this turn leaves them.
-    var openRestores: [EtcdRestore] {
-        self.input.requests.restores.map { restore in
-            self.restoreWrites.first { $0.metadata.name == restore.metadata.name } ?? restore
-        }.filter { !$0.isOver }
-    }
-
-    /// Ends the orders that can no longer be carried out, each with the reason.
+extension RestoreRules {
+    /// Fails the restore requests that can no longer be carried out, each with the reason.
     mutating func expireRequests() {
-        for snapshot in self.input.requests.snapshots {
-            guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
-            var snapshot = snapshot
-            snapshot.status.phase = .failed
-            snapshot.status.completedAt = self.now
-            snapshot.status.reason = refusal.rawValue
-            snapshot.status.message = message
-            self.write(snapshot)
-            self.event("SnapshotRefused", "\(snapshot.metadata.name): \(message)", .warning)
-        }
         for restore in self.openRestores {
             if let (refusal, message) = self.refusal(of: restore) { self.refuse(restore, refusal, message) }
         }
+    }
+
+    /// Fails the requests that name no source, while the backup store holds only a lost cluster's backups. Restoring one of its
+    /// snapshots by name instead would omit the WAL archive.
+    mutating func refuseForeignBackups() {
+        guard self.cluster.metadata.deletionTimestamp == nil, self.emptyStartObstacle != nil,
+            let problem = self.ownershipProblem
+        else { return }
+        for restore in self.openRestores where restore.spec.source.from == nil { self.write(restore, .failed, problem.message) }
+    }
+
+    /// Shows the progress of the restore job on the request that it runs for.
+    mutating func showProgress(_ message: String, of action: Action) {
+        var name = self.restoration?.request
+        if case .resolveTarget(let question) = action { name = question.asker }
+        guard let restore = self.openRestores.first(where: { $0.metadata.name == name }), restore.status.message != message
+        else { return }
+        self.write(restore, restore.status.phase, message)
     }
 
     mutating func refuse(_ restore: EtcdRestore, _ refusal: OneTimeRequests.Refusal, _ message: String) {
@@ -41,29 +42,6 @@ extension DecisionBuilder {
         let type: Event.Kind = restore.spec.approved ? .warning : .normal
         self.event(restore.spec.approved ? "RecoveryRefused" : "PlanEnded", "\(restore.metadata.name): \(message)", type)
     }
-
-    // MARK: Snapshots
-
-    private func refusal(of snapshot: EtcdSnapshot) -> (OneTimeRequests.Refusal, String)? {
-        let name = snapshot.metadata.name
-        // It was taken, and is only not reported yet.
-        if self.input.observed.snapshots?.snapshots.contains(where: { $0.name == name }) ?? false { return nil }
-        if self.cluster.metadata.deletionTimestamp != nil {
-            return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
-        }
-        guard snapshot.status.phase == .pending else { return nil }
-        let again = "to request another, run quorate snapshot \(self.name)"
-        if let end = snapshot.end, end <= self.now {
-            let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
-            let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
-            return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")
-        }
-        // A schedule's own is taken late rather than never, and a late one does no harm.
-        guard self.spec.paused, !snapshot.isScheduled else { return nil }
-        return (.paused, "\(self.name) is paused, so no snapshot is taken. After quorate resume \(self.name), \(again).")
-    }
-
-    // MARK: Restores
 
     private func refusal(of restore: EtcdRestore) -> (OneTimeRequests.Refusal, String)? {
         if self.cluster.metadata.deletionTimestamp != nil {
@@ -140,5 +118,14 @@ extension DecisionBuilder {
             self.recordRestore(self.fingerprint(of: other.spec.source, named: other.metadata.name))
             self.write(other, .succeeded, "Duplicate of \(restore.metadata.name), which has completed.")
         }
+    }
+}
+
+extension RuleContext {
+    /// The restores that are not over, as this turn leaves them.
+    var openRestores: [EtcdRestore] {
+        self.input.requests.restores.map { restore in
+            self.restoreWrites.first { $0.metadata.name == restore.metadata.name } ?? restore
+        }.filter { !$0.isOver }
     }
 }

@@ -1,0 +1,34 @@
+internal import Platform
+internal import Resources
+
+/// The rules for compaction, defragmentation and the NOSPACE alarm.
+typealias MaintenanceRules = RuleContext<MaintenanceState>
+
+struct MaintenanceState: AreaState {
+    /// The cluster's ``Operation``, if it clears a NOSPACE alarm. It never replaces another operation.
+    var spaceRecovery: (step: Operation.Step, startedAt: Timestamp)?
+    var maintenance: MaintenanceStatus
+    var samples: [ClusterMemory.RevisionSample]
+    var shrinkage: ClusterMemory.Shrinkage?
+    var defragmented: [String: Timestamp]
+
+    init(_ all: PlanningState) {
+        self.maintenance = all.status.maintenance
+        self.samples = all.memory.samples
+        self.shrinkage = all.memory.shrinkage
+        self.defragmented = all.memory.defragmented
+        self.spaceRecovery = all.operation.flatMap { $0.change == .freeSpace ? ($0.step, $0.startedAt) : nil }
+    }
+
+    func store(in all: inout PlanningState) {
+        all.status.maintenance = self.maintenance
+        all.memory.samples = self.samples
+        all.memory.shrinkage = self.shrinkage
+        all.memory.defragmented = self.defragmented
+        guard all.operation?.change ?? .freeSpace == .freeSpace else { return }
+        all.operation = self.spaceRecovery.map {
+            Operation(
+                change: .freeSpace, step: $0.step, startedAt: $0.startedAt, intent: "Free space: compact, defragment, disarm.")
+        }
+    }
+}

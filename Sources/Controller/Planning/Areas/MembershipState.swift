@@ -1,0 +1,91 @@
+internal import Resources
+
+/// The rules that create, adopt, scale, repair, upgrade and delete members.
+typealias MembershipRules = RuleContext<MembershipState>
+
+struct MembershipState: AreaState {
+    /// There is one operation at a time. This area may replace that of another, as a deletion replaces a restore.
+    var operation: Operation?
+    var phase: ClusterPhase
+    var clusterID: String?
+    var token: String?
+    var members: [MemberStatus]
+    var revision: Int64
+    var lastMemberNumber: Int
+    var moveAttempts: Int
+    var restart: RestartStatus?
+    var adoption: AdoptionStatus?
+    var highestRevision: Int64
+    var restarts: [String: ClusterMemory.Attempt]
+    var caughtUp: [String: Int]
+    var strays: [String: Int]
+    var abandonedLearners: Int
+    var reportedUnreachable: [String: Bool]
+    var vanished: Set<String>
+    var exitedMembers: Set<String>
+
+    init(_ all: PlanningState) {
+        self.operation = all.operation
+        self.phase = all.status.phase
+        self.clusterID = all.status.clusterID
+        self.token = all.status.token
+        self.members = all.status.members
+        self.revision = all.status.revision
+        self.lastMemberNumber = all.status.lastMemberNumber
+        self.moveAttempts = all.status.moveAttempts
+        self.restart = all.status.restart
+        self.adoption = all.status.adoption
+        self.highestRevision = all.memory.revision
+        self.restarts = all.memory.restarts
+        self.caughtUp = all.memory.caughtUp
+        self.strays = all.memory.strays
+        self.abandonedLearners = all.memory.abandonedLearners
+        self.reportedUnreachable = all.memory.reportedUnreachable
+        self.vanished = all.memory.vanished
+        self.exitedMembers = all.exitedMembers
+    }
+
+    func store(in all: inout PlanningState) {
+        all.operation = self.operation
+        all.status.phase = self.phase
+        all.status.clusterID = self.clusterID
+        all.status.token = self.token
+        all.status.members = self.members
+        all.status.revision = self.revision
+        all.status.lastMemberNumber = self.lastMemberNumber
+        all.status.moveAttempts = self.moveAttempts
+        all.status.restart = self.restart
+        all.status.adoption = self.adoption
+        all.memory.revision = self.highestRevision
+        all.memory.restarts = self.restarts
+        all.memory.caughtUp = self.caughtUp
+        all.memory.strays = self.strays
+        all.memory.abandonedLearners = self.abandonedLearners
+        all.memory.reportedUnreachable = self.reportedUnreachable
+        all.memory.vanished = self.vanished
+        all.exitedMembers = self.exitedMembers
+    }
+
+    mutating func forgetCluster(newToken: String) {
+        self.clusterID = nil
+        self.token = newToken
+        self.members = []
+    }
+
+    mutating func recordRestoredCluster(_ id: UInt64, revision: Int64) {
+        self.clusterID = String(id, radix: 16)
+        self.revision = revision
+        self.highestRevision = revision
+    }
+}
+
+extension MembershipRules {
+    mutating func begin(_ change: Operation.Change, step: Operation.Step, intent: String) {
+        self.state.operation = Operation(change: change, step: step, startedAt: self.now, intent: intent)
+    }
+
+    mutating func endOperation(_ why: String) -> RuleResult {
+        self.state.operation = nil
+        return self.wait(why, for: .milliseconds(10))
+    }
+}

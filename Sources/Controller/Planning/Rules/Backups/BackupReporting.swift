@@ -1,0 +1,162 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+extension BackupRules {
+    /// Tells how old the oldest snapshot is, and when one was last verified. While their store cannot be read, what was told
+    /// before still holds.
+    mutating func reportSnapshots() {
+        guard self.input.observed.snapshots != nil else { return }
+        let snapshots = self.catalog.usableSnapshots
+        self.state.backup.lastSnapshot = snapshots.last?.artifact ?? self.status.backup.lastSnapshot
+        self.state.backup.oldestSnapshot = snapshots.first?.labels.takenAt
+        // A restore may have read another cluster's.
+        let last = self.memory.verification.flatMap { last in snapshots.contains { $0.uri == last.uri } ? last.time : nil }
+        // A snapshot that is listed was verified after it was begun, whichever controller did it.
+        let proven = self.status.backup.verification?.lastGood?.time
+        let times = [self.status.backup.lastVerified, last, snapshots.last?.labels.takenAt, proven]
+        self.state.backup.lastVerified = times.compactMap(\.self).max()
+    }
+
+    /// Tells of the archive's troubles, each once.
+    mutating func reportArchive() {
+        self.measureArchive()
+        let before = self.cluster.status.conditions.first { $0.type == "BackupReady" }?.reason
+        let problem = self.archiveProblem
+        if let problem, problem.reason != before, problem.reason != self.memory.archiveProblemReason {
+            self.event(problem.reason, problem.message, .warning)
+        }
+        self.state.archiveProblemReason = problem?.reason
+    }
+
+    /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
+    /// cluster nothing else changes it.
+    mutating func measureArchive() {
+        guard self.spec.backup?.archive != nil else {
+            self.state.backup.archiveLag = nil
+            self.state.backup.recoveryWindow = nil
+            return
+        }
+        guard let archive = self.input.observed.archive else {
+            // The old lag may be wrong by now. What could be restored then still can be, and the store may have more.
+            self.state.backup.archiveLag = nil
+            self.state.backup.recoveryWindow = self.window ?? self.status.backup.recoveryWindow
+            return
+        }
+        // After a restore the archive is of the old cluster until it follows the new one's log.
+        let isCurrent = archive.clusterID == self.status.clusterID
+        self.state.backup.archiveLag = isCurrent ? self.lag(of: archive) : nil
+        if isCurrent { self.state.backup.recoveryWindow = self.window }
+    }
+
+    private func lag(of archive: ArchiveObservation) -> ArchiveLag? {
+        // Where no member tells how far it is, the archive may be behind or not.
+        guard let commit = self.input.observed.probes.compactMap({ $0.status?.raftIndex }).max() else { return nil }
+        guard commit > archive.position.index else { return ArchiveLag(revisions: 0, seconds: 0) }
+        let age = self.now - (archive.lacksSince ?? archive.completeUntil ?? archive.openedAt)
+        return ArchiveLag(revisions: Int64(clamping: commit - archive.position.index), seconds: max(0, age.components.seconds))
+    }
+
+    /// The times that can be restored without a gap, up to the last one. It starts at a usable snapshot.
+    private var window: RecoveryWindow? {
+        guard let timeline = self.catalog[self.status.clusterID],
+            let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty })
+        else { return nil }
+        guard let base = range.snapshots.first,
+            let lastMark = range.windows.last?.upperBound ?? range.segments.last?.times?.upperBound
+        else { return nil }
+        // After an interruption nothing can be restored from the newest archive until a snapshot is taken.
+        guard timeline.gaps.last(where: { $0.after >= range.last })?.cause != .notArchived else { return nil }
+        let earliest = max(timeline.time(of: base), range.windows.last?.lowerBound ?? timeline.time(of: base))
+        let latest = self.completelyStored(until: lastMark)
+        return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
+    }
+}
+
+extension RuleContext {
+    /// The times that can be restored now: what a bucket still lacks is read from this machine.
+    var restorableWindow: RecoveryWindow? {
+        guard var window = self.status.backup.recoveryWindow else { return nil }
+        if let spool = self.input.observed.archive?.spool, spool.clusterID == self.status.clusterID {
+            window.latest = max(window.latest, spool.completeUntil ?? window.latest)
+        }
+        return window
+    }
+
+    /// Whether the backup store does not answer, and may soon do so again.
+    var awaitsStore: Bool {
+        guard let trouble = self.input.observed.storeTrouble, trouble.error.code == .unavailable else { return false }
+        return trouble.since.map { self.now - $0 < .seconds(600) } ?? false
+    }
+
+    /// Why the backup store cannot be read, as a condition's reason and message. One that does not answer comes back by itself,
+    /// as a rule: that is told after a minute.
+    var storeProblem: (reason: String, message: String)? {
+        let observed = self.input.observed
+        guard let trouble = observed.storeTrouble else { return observed.backupFailure.map { ("StoreUnreadable", $0) } }
+        let (error, isAway) = (trouble.error, trouble.error.code == .unavailable)
+        if isAway, !error.isLasting, let since = trouble.since, self.now - since < .seconds(60) { return nil }
+        var message = error.message
+        if isAway { message += ". This is retried automatically" }
+        if error.code == .conflict { message += ". Something else writes to it, which no other cluster or program may do" }
+        if let time = trouble.listedAt { message += ". Until it can be read, the listing from \(time) is used" }
+        let isPlain = [.unavailable, .denied, .full, .conflict].contains(error.code)
+        return (isPlain ? error.reason : "StoreUnreadable", message)
+    }
+
+    /// Damage in the WAL archive that no usable snapshot makes up for: a restore of the latest data would end there.
+    var archiveDamage: Timeline.Gap? {
+        guard let gap = self.catalog[self.status.clusterID].flatMap({ $0.path(from: $0.snapshots.last).gap }) else {
+            return nil
+        }
+        return gap.cause == .damagedArchive ? gap : nil
+    }
+
+    /// Why not every point in time can be restored, as a condition's reason and message.
+    var archiveProblem: (reason: String, message: String)? {
+        guard let spec = self.spec.backup?.archive else { return nil }
+        if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {
+            return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). Take a snapshot.")
+        }
+        guard let archive = self.input.observed.archive else { return nil }
+        let isCovered = self.catalog.usableSnapshots.contains {
+            $0.labels.clusterID == self.status.clusterID && $0.contents.revision >= archive.disagreementRevision
+        }
+        if let disagreement = archive.disagreement, !isCovered {
+            return (
+                "ArchiveDisagrees", "The WAL archive lacks entries that the cluster reported: \(disagreement). Take a snapshot."
+            )
+        }
+        // A restore moves the WAL aside that the old cluster's archiver was reading.
+        let isSuperseded = self.operation?.type == .restore && !["", self.status.clusterID].contains(archive.clusterID)
+        if let failure = archive.failure, !isSuperseded { return ("ArchiveFailed", failure) }
+        if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
+            return (
+                "ArchiveBehind", "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
+            )
+        }
+        let window = self.status.backup.recoveryWindow
+        // Nothing brings it back: who was told for an hour, and can restore what came after it, need not be told for longer.
+        if let loss = archive.loss, window == nil || self.now - loss.foundAt < .seconds(3600) {
+            let rest = window.map { "Point-in-time recovery is possible from \($0.earliest) on." }
+            return (
+                "ArchiveIncomplete",
+                "\(loss.message). \(rest ?? "Take a snapshot: point-in-time recovery is possible from then on.")"
+            )
+        }
+        if let began = archive.began, self.status.backup.recoveryWindow == nil {
+            return ("ArchiveInterrupted", "\(began). Point-in-time recovery resumes with the next snapshot.")
+        }
+        return nil
+    }
+
+    /// Limits a time mark to when the store is known to have every committed write. A mark dates the entries before it, but
+    /// later ones may have been committed by then too.
+    func completelyStored(until mark: Timestamp) -> Timestamp {
+        guard let archive = self.input.observed.archive, archive.clusterID == self.status.clusterID else { return mark }
+        return min(mark, archive.completeUntil ?? mark)
+    }
+}

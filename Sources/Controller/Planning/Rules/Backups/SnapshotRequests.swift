@@ -1,0 +1,49 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+extension BackupRules {
+    /// Fails the snapshot requests that can no longer be carried out, each with the reason.
+    mutating func expireRequests() {
+        for snapshot in self.input.requests.snapshots {
+            guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
+            var snapshot = snapshot
+            snapshot.status.phase = .failed
+            snapshot.status.completedAt = self.now
+            snapshot.status.reason = refusal.rawValue
+            snapshot.status.message = message
+            self.write(snapshot)
+            self.event("SnapshotRefused", "\(snapshot.metadata.name): \(message)", .warning)
+        }
+    }
+
+    private func refusal(of snapshot: EtcdSnapshot) -> (OneTimeRequests.Refusal, String)? {
+        let name = snapshot.metadata.name
+        // It was taken, and is only not reported yet.
+        if self.input.observed.snapshots?.snapshots.contains(where: { $0.name == name }) ?? false { return nil }
+        if self.cluster.metadata.deletionTimestamp != nil {
+            return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
+        }
+        guard snapshot.status.phase == .pending else { return nil }
+        let again = "to request another, run quorate snapshot \(self.name)"
+        if let end = snapshot.end, end <= self.now {
+            let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
+            let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
+            return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")
+        }
+        // A schedule's own is taken late rather than never, and a late one does no harm.
+        guard self.spec.paused, !snapshot.isScheduled else { return nil }
+        return (.paused, "\(self.name) is paused, so no snapshot is taken. After quorate resume \(self.name), \(again).")
+    }
+
+    /// Shows the progress of the snapshot job on the request that it runs for.
+    mutating func showProgress(_ text: String, of action: Action) {
+        guard case .takeSnapshot(let name, let labels, _) = action else { return }
+        let message = "\(text), from \(labels.member)"
+        guard var request = self.openSnapshots.first(where: { $0.metadata.name == name }), request.status.message != message
+        else { return }
+        request.status.message = message
+        self.write(request)
+    }
+}
