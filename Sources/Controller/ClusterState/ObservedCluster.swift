@@ -104,6 +104,8 @@ public struct BackupStoreProblem: Sendable, Hashable {
 /// What one running member answered to one status call.
 public struct MemberProbe: Sendable, Hashable {
     public var name: String
+    /// The client URL that was called. A member that has a process may leave it out.
+    package var endpoint: String?
     /// Nil when it did not answer in time.
     public var status: StatusResponse?
     public var failure: String?

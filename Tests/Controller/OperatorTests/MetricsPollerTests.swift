@@ -16,17 +16,17 @@ struct MetricsPollerTests {
         name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
         engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
 
-    private static func member(_ name: String, space: MemberSpace? = nil) -> MemberProcess {
+    private static func member(_ name: String, space: MemberSpace? = nil) -> ObservedMember {
         let place = MemberLocation(
             name: name, clientURL: "http://\(name)", peerURL: "http://\(name)-peer", dataDirectory: "/\(name)")
         var member = MemberProcess(place: place, pid: 1, startedAt: nil, data: .present)
         member.space = space
-        return member
+        return ObservedMember(name: name, endpoint: place.clientURL, process: member)
     }
 
     /// Looks until it holds. Every look returns at once.
     private func look(
-        _ watch: MetricsPoller, at members: [MemberProcess], until isDone: ([String: MemberMetrics]) -> Bool
+        _ watch: MetricsPoller, at members: [ObservedMember], until isDone: ([String: MemberMetrics]) -> Bool
     ) async throws -> [String: MemberMetrics] {
         try await poll(every: .milliseconds(1), "the metrics arrive") {
             let metrics = watch.look(at: members, of: self.place) { _ in nil }
@@ -64,6 +64,15 @@ struct MetricsPollerTests {
         let metrics = MetricsPoller(nil, self.clock).look(at: members, of: self.place) { _ in nil }
         #expect(metrics.keys.sorted() == ["m1"])
         #expect(metrics["m1"].map { [$0.logBytes, $0.diskFreeBytes, $0.diskBytes] } == [1, 2, 3])
+    }
+
+    @Test("A member without a process is scraped, and a stopped one is not")
+    func withoutProcess() async throws {
+        let reader = ScriptedReader()
+        var members = [Self.member("stopped"), ObservedMember(name: "m1", endpoint: "http://m1")]
+        members[0].process?.pid = nil
+        let metrics = try await self.look(MetricsPoller(reader, self.clock), at: members) { $0["m1"] != nil }
+        #expect(metrics.keys.sorted() == ["m1"] && reader.asked("stopped") == 0)
     }
 
     @Test("Figures keep their age when the clock is set")

@@ -158,6 +158,10 @@ struct TroubleDataTests {
         let (voters, revision) = try DataWatch.plan(observed, membership).get()
         #expect(voters.map(\.name).sorted() == ["orders-1", "orders-2", "orders-3"] && revision == 7)
         #expect(Set(voters.map(\.id)) == Set(membership.members.map(\.id)))
+        var unmanaged = observed
+        unmanaged.processes = []
+        for (index, member) in observed.members.enumerated() { unmanaged.probes[index].endpoint = member.endpoint }
+        #expect(try DataWatch.plan(unmanaged, membership).get().0.map(\.endpoint) == voters.map(\.endpoint))
         var mixed = observed
         mixed.probes[1].status?.version = "3.5.99"
         #expect(throws: DataWatch.Obstacle.self) { try DataWatch.plan(mixed, membership).get() }

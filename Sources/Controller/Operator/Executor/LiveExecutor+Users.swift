@@ -9,7 +9,7 @@ extension LiveObserver {
     /// Finds the password with which members let the controller in as root, and uses it from now on.
     /// - Parameter adopted: Root of the cluster that they join, if it has one: they have its users from then on.
     func observeRoot(of cluster: EtcdCluster, _ adopted: UserLogin?, _ observed: inout ObservedCluster) async {
-        let urls = observed.processes.map(\.place.clientURL)
+        let urls = observed.members.map(\.endpoint)
         guard cluster.spec.auth != nil else {
             let login = if let adopted { adopted } else { await self.formerRoot(of: cluster, observed) }
             return self.credentials.logIn(as: login, at: urls)
@@ -28,7 +28,7 @@ extension LiveObserver {
         if case .failure(let error) = passwords.wanted { root.failure = error.message }
         let wanted = (try? passwords.wanted.get()).map { UserLogin(root: $0, of: cluster) }
         root.isKept = wanted == nil || wanted?.password == passwords.kept.first
-        let running = observed.processes.filter { $0.pid != nil }.map(\.place.clientURL)
+        let running = observed.members.filter { !$0.isStopped }.map(\.endpoint)
         guard !running.isEmpty else { return self.credentials.logIn(as: wanted, at: urls) }
         var known = passwords.all.map { UserLogin(root: $0, of: cluster) }
         if let adopted, !known.contains(adopted) { known.append(adopted) }
@@ -58,7 +58,7 @@ extension LiveObserver {
         else { return nil }
         // Only `spec.auth` adds a password. A kept one that is refused is tried again, since the refusal may not last.
         self.credentials.setLacksFormerRoot(kept.isEmpty, cluster.metadata.uid)
-        let running = observed.processes.filter { $0.pid != nil }.map(\.place.clientURL)
+        let running = observed.members.filter { !$0.isStopped }.map(\.endpoint)
         for login in kept.map({ UserLogin(root: $0, of: cluster) }) {
             if running.isEmpty { return login }
             if await self.isLetIn(login, at: running) != false { return login }
@@ -83,13 +83,11 @@ extension LiveObserver {
     /// See ``ObservedCluster/isAuthEnabled``. Each question may become an entry of etcd's log, so a yes counts for a minute.
     func isAuthEnabled(of cluster: EtcdCluster, _ observed: ObservedCluster, _ leader: String?) async -> Bool? {
         if observed.userRefusal != nil || observed.probes.contains(where: \.needsUser) { return true }
-        guard cluster.spec.auth != nil, let process = observed.processes.first(where: { $0.place.name == leader }) else {
-            return nil
-        }
+        guard cluster.spec.auth != nil, let member = observed.member(named: leader) else { return nil }
         let now = self.clock.uptime()
         let key = "\(cluster.storeKey) \(cluster.metadata.uid) \(cluster.status.clusterID ?? "")"
         if self.credentials.hasUsers(key, at: now) { return true }
-        let isEnabled = try? await self.connect([process.place.clientURL], timeout: Self.probeTimeout).isAuthEnabled()
+        let isEnabled = try? await self.connect([member.endpoint], timeout: Self.probeTimeout).isAuthEnabled()
         if isEnabled == true { self.credentials.rememberUsers(of: key, until: now + .seconds(60)) }
         return isEnabled
     }

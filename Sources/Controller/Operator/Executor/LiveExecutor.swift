@@ -125,7 +125,8 @@ extension LiveObserver {
             return await self.archives.state(of: cluster.storeKey, following: nil)
         }
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
-        let running = observed.processes.filter { $0.pid != nil && $0.data == .present }
+        // Only a member with a process has a WAL that can be read.
+        let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
         let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
         guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
             return nil
@@ -181,7 +182,7 @@ extension LiveObserver {
         await withTaskGroup(of: MemberProbe.self) { group in
             for process in running {
                 group.addTask {
-                    var probe = await self.probe(process.place)
+                    var probe = await self.probe(process.place.name, at: process.place.clientURL)
                     probe.provenAuthority = await self.provenAuthority(of: process, cluster, authorities)
                     return probe
                 }
@@ -192,18 +193,20 @@ extension LiveObserver {
         }
     }
 
-    private func probe(_ place: MemberLocation) async -> MemberProbe {
-        let connection = self.connect([place.clientURL], timeout: Self.probeTimeout)
+    private func probe(_ name: String, at endpoint: String) async -> MemberProbe {
+        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
+        var probe = MemberProbe(name: name, status: nil)
+        probe.endpoint = endpoint
         do {
-            return MemberProbe(name: place.name, status: try await connection.status())
+            probe.status = try await connection.status()
         } catch {
-            var probe = MemberProbe(name: place.name, status: nil, failure: error.description)
+            probe.failure = error.description
             probe.isRefusal = error.code == .unauthenticated || error.needsUser
             probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
             if error.needsUser { probe.reachesQuorum = await Self.isAnswered(RangeRequest(key: [0]), connection) }
-            return probe
         }
+        return probe
     }
 
     /// Whether a read is answered, be it with a refusal.
@@ -219,10 +222,8 @@ extension LiveObserver {
     /// Finds out whether etcd's users are on. Up to 3.5.27 everybody is told how a member is, and changes alone are refused.
     private func userRefusal(of observed: ObservedCluster, _ leader: String?) async -> String? {
         // Who was let in just now is not refused.
-        guard observed.root?.login != .asSpecified,
-            let process = observed.processes.first(where: { $0.place.name == leader })
-        else { return nil }
-        return await self.userRefusal(at: process.place.clientURL)
+        guard observed.root?.login != .asSpecified, let member = observed.member(named: leader) else { return nil }
+        return await self.userRefusal(at: member.endpoint)
     }
 
     func userRefusal(at endpoint: String) async -> String? {
@@ -246,10 +247,8 @@ extension LiveObserver {
 
     /// The member list from the leader itself: another member's may be old.
     private func membership(of observed: ObservedCluster, _ leader: String?) async -> ObservedMembership? {
-        guard let leader,
-            let place = observed.processes.first(where: { $0.place.name == leader })?.place
-        else { return nil }
-        return await self.membership(at: place.clientURL)
+        guard let member = observed.member(named: leader) else { return nil }
+        return await self.membership(at: member.endpoint)
     }
 
     /// - Parameter isCurrent: Whether the list must be what a quorum has agreed on. Else it may be old.
@@ -261,12 +260,10 @@ extension LiveObserver {
 
     /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.
     private func alarms(of observed: ObservedCluster, _ leader: String?) async -> [AlarmMember]? {
-        guard let leader,
-            let place = observed.processes.first(where: { $0.place.name == leader })?.place
-        else { return nil }
+        guard let member = observed.member(named: leader) else { return nil }
         let errors = observed.probes.flatMap { $0.status?.errors ?? [] }
         guard errors.contains(where: { $0.contains("alarm:") }) else { return [] }
-        let connection = self.connect([place.clientURL], timeout: Self.probeTimeout)
+        let connection = self.connect([member.endpoint], timeout: Self.probeTimeout)
         return try? await connection.alarms()
     }
 }

@@ -47,28 +47,28 @@ final class MetricsPoller: Sendable {
     /// The last figures of members, by name. Has those asked whose figures are old.
     /// - Parameter credentials: What to show at a client URL.
     func look(
-        at members: [MemberProcess], of place: RuntimeConfiguration, _ credentials: (_ endpoint: String) -> ClientCredentials?
+        at members: [ObservedMember], of place: RuntimeConfiguration, _ credentials: (_ endpoint: String) -> ClientCredentials?
     ) -> [String: MemberMetrics] {
         let (cluster, now, uptime) = (Self.key(place), self.clock.now(), self.clock.uptime())
-        let names = Set(members.map(\.place.name))
+        let names = Set(members.map(\.name))
         let due = self.seen.withLock { all in
             var seen = (all[cluster] ?? [:]).filter { names.contains($0.key) }
             let due = members.filter { member in
                 // What is told of a machine that does not answer is from before.
-                guard !member.isUnreachable else { return false }
-                let last = seen[member.place.name]
+                guard member.process?.isUnreachable != true else { return false }
+                let last = seen[member.name]
                 return last.map { !$0.isOut && uptime - $0.askedAt >= Self.interval } ?? true
             }
             for member in due {
-                let before = seen[member.place.name]?.metrics(since: now - uptime)
-                seen[member.place.name] = Seen(askedAt: uptime, metrics: before, origin: now - uptime)
+                let before = seen[member.name]?.metrics(since: now - uptime)
+                seen[member.name] = Seen(askedAt: uptime, metrics: before, origin: now - uptime)
             }
             all[cluster] = seen.isEmpty ? nil : seen
             return due
         }
         for member in due {
-            let url = member.place.clientURL
-            guard let reader = self.reader, member.pid != nil else {
+            let url = member.endpoint
+            guard let reader = self.reader, !member.isStopped else {
                 self.receive(nil, of: member, in: cluster, at: now, uptime)
                 continue
             }
@@ -98,10 +98,10 @@ final class MetricsPoller: Sendable {
     }
 
     private func receive(
-        _ text: [UInt8]?, of member: MemberProcess, in cluster: String, at time: Timestamp, _ uptime: Duration
+        _ text: [UInt8]?, of member: ObservedMember, in cluster: String, at time: Timestamp, _ uptime: Duration
     ) {
         var metrics = text.map { MemberMetrics(metrics: $0, at: time) }
-        if let space = member.space {
+        if let space = member.process?.space {
             var all = metrics ?? MemberMetrics(time: time)
             (all.logBytes, all.diskFreeBytes, all.diskBytes) = (
                 Double(space.logBytes), Double(space.freeBytes), Double(space.totalBytes)
@@ -110,9 +110,9 @@ final class MetricsPoller: Sendable {
         }
         self.seen.withLock { all in
             // The member may be gone, or another cluster have its name.
-            guard let seen = all[cluster]?[member.place.name], seen.isOut, seen.askedAt == uptime else { return }
-            all[cluster]?[member.place.name]?.isOut = false
-            if let metrics { all[cluster]?[member.place.name]?.metrics = metrics }
+            guard let seen = all[cluster]?[member.name], seen.isOut, seen.askedAt == uptime else { return }
+            all[cluster]?[member.name]?.isOut = false
+            if let metrics { all[cluster]?[member.name]?.metrics = metrics }
         }
     }
 }

@@ -111,17 +111,14 @@ final class DataWatch: Sendable {
         var (voters, versions, engines) = ([Voter](), Set<String>(), Set<EngineType>())
         for member in membership.members where !member.isLearner {
             let name = member.name.isEmpty ? String(member.id, radix: 16) : member.name
-            let probe = observed.probes.first {
+            let seen = observed.members.first {
                 $0.status?.header.memberID == member.id && $0.status?.header.clusterID == membership.clusterID
             }
-            guard let probe, let status = probe.status,
-                let process = observed.processes.first(where: { $0.place.name == probe.name })
+            guard let seen, let status = seen.status
             else { return .failure(Obstacle(message: "\(name) does not respond, or is not managed by this controller")) }
-            voters.append(
-                Voter(
-                    name: probe.name, id: member.id, endpoint: process.place.clientURL, revision: status.header.revision))
+            voters.append(Voter(name: seen.name, id: member.id, endpoint: seen.endpoint, revision: status.header.revision))
             versions.insert(status.version)
-            if let engine = process.engine { engines.insert(engine) }
+            if let engine = seen.process?.engine { engines.insert(engine) }
         }
         // Releases differ in which deleted keys they still count after a compaction.
         guard versions.count == 1 else {

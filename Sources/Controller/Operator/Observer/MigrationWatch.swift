@@ -70,9 +70,8 @@ final class MigrationWatch: Sendable {
             voters.append(.init(name: name, id: status.header.memberID, endpoint: endpoint, revision: status.header.revision))
             composition[status.header.memberID] = "\(engine) \(status.version)"
         }
-        for process in observed.processes {
-            let status = observed.probes.first { $0.name == process.place.name }?.status
-            add(process.place.name, process.place.clientURL, status, engine: process.engine?.rawValue ?? "")
+        for member in observed.members {
+            add(member.name, member.endpoint, member.status, engine: member.process?.engine?.rawValue ?? "")
         }
         for member in observed.adopted?.members ?? [] {
             add(member.entry.name, member.endpoint, member.status, engine: "adopted")

@@ -91,16 +91,14 @@ private struct UndeleteWork: Sendable {
 
     private func lookAtCluster(_ scratch: UndeleteScratch) async throws -> Source {
         let observed = await self.executor.observe(self.cluster)
-        let answering = observed.probes.filter { $0.status?.isLearner == false }.sorted { left, right in
-            func term(_ probe: MemberProbe) -> UInt64 {
-                guard let status = probe.status, status.leader == status.header.memberID else { return 0 }
+        let answering = observed.members.filter { $0.status?.isLearner == false }.sorted { left, right in
+            func term(_ member: ObservedMember) -> UInt64 {
+                guard let status = member.status, status.leader == status.header.memberID else { return 0 }
                 return status.raftTerm
             }
             return term(left) > term(right)
         }
-        let endpoints = answering.compactMap { probe in
-            observed.processes.first { $0.place.name == probe.name }?.place.clientURL
-        }
+        let endpoints = answering.map(\.endpoint)
         guard let first = endpoints.first else {
             let failure = observed.probes.lazy.compactMap(\.failure).first.map { ": \($0)" } ?? ""
             throw ActionError(

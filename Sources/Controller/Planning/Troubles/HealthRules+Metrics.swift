@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import Resources
-internal import Runtimes
 
 extension HealthRules {
     /// Remembers members' figures for as long as the members have places.
@@ -10,7 +9,7 @@ extension HealthRules {
         if self.operation?.type == .restore { self.state.metrics = [:] }
         for (member, metrics) in observed.metrics { self.state.metrics[member, default: MetricsHistory()].add(metrics) }
         guard observed.runtimeFailure == nil, !self.memory.metrics.isEmpty else { return }
-        let members = Set(observed.processes.map(\.place.name))
+        let members = Set(observed.members.map(\.name))
         self.state.metrics = self.memory.metrics.filter { members.contains($0.key) }
     }
 }
