@@ -27,7 +27,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Gateway", "EtcdWire Platform"),
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
-        Module("EtcdClient", "Certificates EtcdAPI EtcdWire GRPCCore GRPCNIOTransportHTTP2Posix NIOCore"),
+        Module("EtcdClient", "Certificates EtcdAPI EtcdWire Platform GRPCCore GRPCNIOTransportHTTP2Posix NIOCore"),
         Module("MemberCore", "Bolt Digests EtcdWire Platform Raft Store WriteAheadLog YAML"),
         Module(
             "Member",

@@ -1,4 +1,4 @@
-internal import Platform
+public import Platform
 
 /// The work queue without its tasks: time is handed in as an uptime.
 ///

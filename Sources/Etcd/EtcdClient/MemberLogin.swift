@@ -1,5 +1,6 @@
 internal import EtcdAPI
 internal import EtcdWire
+internal import Platform
 internal import Synchronization
 
 /// One user's token at one member.
@@ -29,7 +30,9 @@ final class MemberLogin: Sendable {
     }
 
     /// For how long a refused password is taken for wrong. It may become right: somebody may change it in etcd.
-    private static func pause(after refusals: Int) -> Duration { .seconds(min(30, 1 << min(refusals - 1, 5))) }
+    private static func pause(after refusals: Int) -> Duration {
+        Backoff(base: .seconds(1), cap: .seconds(30)).longestDelay(after: refusals)
+    }
 
     init(_ user: UserLogin) {
         self.user = user

@@ -91,10 +91,9 @@ struct ReflectorState: Sendable {
         // an earlier state, and a kind that is gone may come back with other objects.
         let isSilence = failure.code == .unavailable && failure.reason.isEmpty
         if failure.code == .notFound || !isSilence && self.failures >= 3 { self.version = nil }
-        let pause = min(Duration.milliseconds(800 << min(self.failures - 1, 6)), .seconds(30))
-        let jitter = Double.random(in: 0.5...1, using: &self.random)
+        let pause = Backoff(base: .milliseconds(800), cap: .seconds(30)).delay(after: self.failures, using: &self.random)
         let words = failure.message == self.lastOutput && self.failures > 1 ? nil : failure.message
         self.lastOutput = failure.message
-        return (max(pause * jitter, failure.retryAfter ?? .zero), words)
+        return (max(pause, failure.retryAfter ?? .zero), words)
     }
 }

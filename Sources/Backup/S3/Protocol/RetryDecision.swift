@@ -1,4 +1,5 @@
 internal import Backups
+internal import Platform
 
 /// What to do after a failed request.
 enum RetryDecision: Sendable, Hashable {
@@ -77,10 +78,8 @@ struct Attempts: Sendable {
     ) -> Duration? {
         self.isDoubtful = self.isDoubtful || isDoubtful
         guard self.sent < self.most else { return nil }
-        // By chance, so that those who failed together do not come back together.
-        let bound = min(Self.longest * 1000, 100 << min(self.sent, 20))
         self.sent += 1
-        let wait = Duration.milliseconds(Int.random(in: 0...bound, using: &random))
+        let wait = Backoff(cap: .seconds(Self.longest), jitter: 1).delay(after: self.sent, using: &random)
         guard let asked = asked.flatMap({ Int($0) }), asked > 0 else { return wait }
         return min(.seconds(Self.longest), .seconds(min(asked, Self.longest)) + wait)
     }

@@ -305,6 +305,7 @@ actor LogArchiveFollower {
     /// How long to wait before the bucket is asked again.
     var sendingPause: Duration {
         let failures = self.remote?.failures ?? 0
-        return failures == 0 ? self.pause : max(self.pause, .seconds(1 << min(failures - 1, 4)))
+        return failures == 0
+            ? self.pause : max(self.pause, Backoff(base: .seconds(1), cap: .seconds(16)).longestDelay(after: failures))
     }
 }

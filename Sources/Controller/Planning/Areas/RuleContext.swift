@@ -84,7 +84,7 @@ package struct RuleContext<State> {
         }
         if let failure = self.memory.failures[action.retryID] {
             let isEarly = failure.isTooEarly(at: self.now)
-            let retry = failure.last + (isEarly ? Self.earlyPause : Self.backoff(afterFailures: failure.count))
+            let retry = failure.last + (isEarly ? Self.earlyPause : Self.backoff.longestDelay(after: failure.count))
             let until =
                 isEarly ? "etcd accepts it; it is retried twice a second" : "it succeeds; the next attempt is at \(retry)"
             self.block(action.retryKey, failure.message, until: until, since: failure.first, isTransient: true)
@@ -95,7 +95,7 @@ package struct RuleContext<State> {
             }
         }
         if let success = self.memory.successes[action.id] {
-            let retry = success.last + Self.backoff(afterFailures: success.count)
+            let retry = success.last + Self.backoff.longestDelay(after: success.count)
             // One observation may come too early to show the effect.
             if success.count > 1 {
                 self.block(
@@ -134,9 +134,7 @@ package struct RuleContext<State> {
     /// How long to wait before etcd is asked again for a change that it refused for now.
     static var earlyPause: Duration { .milliseconds(500) }
 
-    static func backoff(afterFailures count: Int) -> Duration {
-        .milliseconds(min(200 << min(count - 1, 8), 30_000))
-    }
+    private static var backoff: Backoff { Backoff(base: .milliseconds(200), cap: .seconds(30)) }
 
     /// - Parameter series: See ``PendingEvent/series``.
     mutating func event(_ reason: String, _ message: String, _ type: Event.Kind = .normal, series: String? = nil) {

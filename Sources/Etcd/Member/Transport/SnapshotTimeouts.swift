@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import Platform
 internal import Synchronization
 
 /// When a snapshot transfer counts as stalled, and when a failed one is retried. There is no limit on a transfer's total time.
@@ -20,7 +21,8 @@ struct SnapshotTimeouts: Sendable {
     /// - Parameter failures: Consecutive failures, including this one.
     func retryDelay(afterFailures failures: Int, sentBytes: Int64) -> TimeAmount {
         guard failures > 1 else { return self.firstRetryDelay }
-        let doubled = self.firstRetryDelay * min(1 << min(failures - 1, 5), 30)
+        let first = Duration(self.firstRetryDelay)
+        let doubled = TimeAmount(Backoff(base: first, cap: first * 30).longestDelay(after: failures))
         return max(doubled, .seconds(min(sentBytes / Self.slowRate, 300)))
     }
 }

@@ -114,12 +114,13 @@ public struct Agent: Service {
 
     private func keepMembers() async {
         // A member that ends again and again is tried less and less.
-        var pause = Duration.seconds(1)
+        let backoff = Backoff(base: .seconds(1), cap: .seconds(60))
+        var restarts = 0
         var isAlone = false
         // The member of a pod ended with the last agent. It need not wait for a controller, which may be gone too.
         if self.configuration.pod?.onlyReads == true { return }
         if self.configuration.pod != nil { _ = await self.startEnded("this pod started") }
-        while (try? await self.clock.sleep(for: pause)) != nil {
+        while (try? await self.clock.sleep(for: backoff.longestDelay(after: restarts + 1))) != nil {
             let wasAlone = isAlone
             isAlone = self.loneliness.duration(now: self.clock.uptime()) > self.configuration.timeout
             if isAlone, !wasAlone {
@@ -130,7 +131,7 @@ public struct Agent: Service {
                     """)
             }
             guard self.silence.duration(now: self.clock.uptime()) > self.configuration.timeout else { continue }
-            pause = await self.startEnded("no controller is connected") ? min(pause * 2, .seconds(60)) : .seconds(1)
+            restarts = await self.startEnded("no controller is connected") ? restarts + 1 : 0
         }
     }
 

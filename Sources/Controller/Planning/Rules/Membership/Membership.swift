@@ -192,7 +192,8 @@ extension MembershipRules {
     /// How long a learner may be unhealthy before it is given up. It does not respond while it receives the database, so the
     /// time doubles with each learner in a row that was given up.
     private var learnerTimeout: Duration {
-        max(self.spec.recovery.memberLossReplaceAfter, .seconds(10)) * (1 << min(self.memory.abandonedLearners, 6))
+        let first = max(self.spec.recovery.memberLossReplaceAfter, .seconds(10))
+        return Backoff(base: first, cap: first * 64).longestDelay(after: self.memory.abandonedLearners + 1)
     }
 
     private mutating func startLearner(_ name: String) -> RuleResult? {

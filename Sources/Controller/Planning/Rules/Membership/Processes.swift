@@ -68,7 +68,8 @@ extension RuleContext {
     /// Whether the pause after the last start is over; it doubles while a member keeps ending.
     func mayStart(_ name: String) -> Bool {
         guard let attempt = self.memory.restarts[name] else { return true }
-        let pause: Duration = attempt.count < 2 ? .milliseconds(500) : .milliseconds(min(500 << min(attempt.count, 6), 30_000))
+        let backoff = Backoff(base: .seconds(1), cap: .seconds(30))
+        let pause = attempt.count < 2 ? .milliseconds(500) : backoff.longestDelay(after: attempt.count)
         return attempt.last + pause <= self.now
     }
 }

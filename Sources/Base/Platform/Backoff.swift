@@ -1,5 +1,3 @@
-internal import Platform
-
 /// How long to wait before trying again: twice as long after each failure, up to a cap, less a random share so that
 /// those who failed together do not come back together.
 public struct Backoff: Sendable, Hashable {
@@ -18,13 +16,19 @@ public struct Backoff: Sendable, Hashable {
 
     /// - Parameter failures: How many there were in a row; 1 or more.
     public func delay(after failures: Int, using random: inout some RandomNumberGenerator) -> Duration {
+        let spared = Double.random(in: 0...1, using: &random) * self.jitter
+        return .nanoseconds(Int64(Double(self.longestDelay(after: failures).nanoseconds) * (1 - spared)))
+    }
+
+    /// The delay without jitter, for callers that are deterministic or retry alone.
+    /// - Parameter failures: How many there were in a row; 1 or more.
+    package func longestDelay(after failures: Int) -> Duration {
         var full = self.base
         var left = failures
         while left > 1 && full < self.cap {
             full = min(full * 2, self.cap)
             left -= 1
         }
-        let spared = Double.random(in: 0...1, using: &random) * self.jitter
-        return .nanoseconds(Int64(Double(full.nanoseconds) * (1 - spared)))
+        return full
     }
 }
