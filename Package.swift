@@ -28,11 +28,11 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
         Module("EtcdClient", "Certificates EtcdAPI EtcdWire Platform GRPCCore GRPCNIOTransportHTTP2Posix NIOCore"),
-        Module("MemberCore", "Bolt Digests EtcdWire Platform Raft Store WriteAheadLog YAML"),
+        Module("MemberCore", "Bolt Digests Domain EtcdWire Platform Raft Store WriteAheadLog YAML"),
         Module(
             "Member",
-            "Bolt Certificates Digests EtcdWire Gateway HTTPServer MemberCore Platform Store WriteAheadLog NIOCore NIOHTTP1",
-            "NIOPosix NIOSSL"),
+            "Bolt Certificates Digests Domain EtcdWire Gateway HTTPServer MemberCore Platform Store WriteAheadLog NIOCore",
+            "NIOHTTP1 NIOPosix NIOSSL"),
     ],
     "Backup": [
         Module("KineTable", "CSQLite Platform"),
@@ -125,12 +125,12 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("ChaosTests", "EtcdAPI EtcdClient EtcdWire Linearizability Platform TestSupport"),
         Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOEmbedded"),
         Module("GatewayTests", "EtcdWire Gateway Platform", exclude: ["Answers"]),
-        Module("MemberCoreTests", "Bolt EtcdWire MemberCore Platform Raft Store WriteAheadLog"),
+        Module("MemberCoreTests", "Bolt Domain EtcdWire MemberCore Platform Raft Store WriteAheadLog"),
         Module(
             "MemberTests",
             "Bolt Certificates Domain EtcdAPI EtcdClient EtcdWire Gateway HTTPServer Member MemberCore Platform Recovery",
             "Store TestSupport WriteAheadLog GRPCCore NIOCore NIOHTTP1 NIOPosix SwiftASN1 X509"),
-        Module("PeerTests", "EtcdWire Member MemberCore Platform Store TestSupport"),
+        Module("PeerTests", "Domain EtcdWire Member MemberCore Platform Store TestSupport"),
         Module("RaftTests", "EtcdWire Raft", exclude: ["Scenarios"]),
         Module("RealClusterTests", "EtcdWire Linearizability Platform TestSupport YAML"),
         Module(

@@ -1,4 +1,5 @@
 internal import Bolt
+internal import Domain
 
 /// What bucket `meta` says: how far the log was applied, and how far history was compacted.
 struct MetaBucket {
@@ -31,8 +32,7 @@ struct MetaBucket {
     /// Whether members of this cluster version keep the term of the entry applied last. Releases before 3.5 leave one that is
     /// there as it is.
     static func keepsTerm(_ clusterVersion: String?) -> Bool {
-        let parts = (clusterVersion ?? "").split(separator: ".").compactMap { Int($0) }
-        return parts.count >= 2 && (parts[0], parts[1]) >= (3, 5)
+        clusterVersion.flatMap { EtcdLevel($0) }.map { $0 >= EtcdLevel(3, 5) } ?? false
     }
 
     private static func number(_ entry: BoltEntry, _ file: String) throws(BoltError) -> UInt64 {
@@ -77,4 +77,12 @@ struct Revision {
         self.sub = Int64(sub)
         self.isTombstone = bytes.count == 18
     }
+}
+
+extension EtcdLevel {
+    /// The first version that is recorded in the row `storageVersion` of the bucket `meta`.
+    static let first36 = EtcdLevel(3, 6)
+
+    /// The value of a version row, such as `3.6.0`.
+    var row: [UInt8] { Array("\(self).0".utf8) }
 }

@@ -1,4 +1,5 @@
 internal import Bolt
+internal import Domain
 internal import EtcdWire
 public import Platform
 internal import Store
@@ -19,7 +20,7 @@ public struct StoppedMember {
     /// Finds what ``prepare(_:for:disk:)`` cannot clear. It only reads, so the member may still be running.
     /// - Returns: Why the release must not be started on the data; nil if nothing was found.
     public static func check(_ directory: String, for version: String, disk: any Disk) -> String? {
-        guard let release = DataVersion(version), release >= .first36 else { return nil }
+        guard let release = EtcdLevel(validating: version), release >= .first36 else { return nil }
         return (try? ReleaseFit.read(directory, disk: disk, readsDatabase: false))?.v2.refusal
     }
 
@@ -27,7 +28,7 @@ public struct StoppedMember {
     /// - Parameter version: Such as `3.7.1`. For releases up to 3.5 nothing is done.
     /// - Returns: Why the release must not be started on it; nil where it may.
     public static func prepare(_ directory: String, for version: String, disk: any Disk) -> String? {
-        guard let release = DataVersion(version), release >= .first36 else { return nil }
+        guard let release = EtcdLevel(validating: version), release >= .first36 else { return nil }
         do throws(RecoveryError) {
             return try self.prepare(directory, for: release, disk: disk)
         } catch {
@@ -37,7 +38,7 @@ public struct StoppedMember {
     }
 
     private static func prepare(
-        _ directory: String, for release: DataVersion, disk: any Disk
+        _ directory: String, for release: EtcdLevel, disk: any Disk
     ) throws(RecoveryError) -> String? {
         let member = try StoppedMember(directory, disk: disk)
         try member.correctRows()

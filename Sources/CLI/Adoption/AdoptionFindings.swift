@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdWire
 internal import Rendering
 internal import Resources
@@ -68,19 +69,19 @@ package struct AdoptionFinding: Sendable, Hashable {
     }
 
     private static func releases(_ old: OldCluster) -> [Self] {
-        let releases = Set(old.versions.map { OldCluster.Release($0) }).sorted()
+        let releases = Set(old.versions.map { EtcdLevel($0) ?? EtcdLevel(0, 0) }).sorted()
         guard let lowest = releases.first else { return [] }
         if releases.count > 1 {
             let list = releases.map(\.description).joined(separator: " and ")
             return [.obstacle("Its members run etcd \(list): an upgrade is in progress.", "Finish that first.")]
         }
-        if lowest < .init("3.4") {
+        if lowest < EtcdLevel(3, 4) {
             return [.obstacle("etcd \(lowest) does not support learners.", "Upgrade it to 3.4 or later first.")]
         }
-        if lowest > .init("3.7") {
+        if lowest > EtcdLevel(3, 7) {
             return [.obstacle("This version of Quorate does not support etcd \(lowest).", "Upgrade Quorate.")]
         }
-        let frail = old.versions.filter(EtcdRelease.mayLoseEntries)
+        let frail = old.versions.filter { EtcdVersion($0)?.mayLoseEntries == true }
         guard let first = frail.first else { return [] }
         return [
             .warning(

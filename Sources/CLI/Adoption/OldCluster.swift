@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdWire
 internal import Runtimes
 
@@ -38,25 +39,7 @@ package struct OldCluster: Sendable, Hashable {
     }
 
     /// The lowest release, which decides what the cluster can do.
-    var release: Release { self.versions.first.map { Release($0) } ?? Release("") }
-
-    /// `3.5` of `3.5.1`.
-    struct Release: Hashable, Comparable, CustomStringConvertible {
-        var major = 0
-        var minor = 0
-
-        init(_ version: String) {
-            let parts = version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
-            if parts.count == 2 {
-                self.major = parts[0]
-                self.minor = parts[1]
-            }
-        }
-
-        static func < (left: Release, right: Release) -> Bool { (left.major, left.minor) < (right.major, right.minor) }
-
-        var description: String { "\(self.major).\(self.minor)" }
-    }
+    var release: EtcdLevel { self.versions.first.flatMap { EtcdLevel($0) } ?? EtcdLevel(0, 0) }
 }
 
 /// A member of such a cluster.

@@ -1,5 +1,7 @@
 // Former names, for packages that use the library products.
 
+@_exported public import struct Domain.EtcdLevel
+
 @available(*, deprecated, renamed: "OneTimeRequest") public typealias Order = OneTimeRequest
 @available(*, deprecated, renamed: "OneTimeRequests") public typealias Orders = OneTimeRequests
 @available(*, deprecated, renamed: "UndeleteRequest") public typealias UndeleteOrder = UndeleteRequest

@@ -1,4 +1,4 @@
-internal import Domain
+public import Domain
 
 extension Engine {
     /// The releases of etcd whose API and disk format the native engine can keep.
@@ -64,8 +64,7 @@ extension Engine {
             guard member.engine != EngineType.native.rawValue, EtcdLevel(member.version) == self.level.previous else {
                 return false
             }
-            let number = member.version.split(separator: ".").dropFirst(2).first?.prefix { $0 != "-" && $0 != "+" }
-            return number.flatMap { Int($0) }.map { $0 < patch } ?? false
+            return EtcdVersion(member.version).map { $0.patch < patch } ?? false
         }
         return early.map {
             "upgrading to etcd \(self.level) requires \(needed) or later, and \($0.name) runs \($0.version): "

@@ -18,12 +18,11 @@ struct EngineProgram: Hashable, Sendable {
 
     /// Whether the version is at least `major.minor`.
     func isAtLeast(_ major: Int, _ minor: Int) -> Bool {
-        let parts = self.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
-        return parts.count == 2 && (parts[0], parts[1]) >= (major, minor)
+        EtcdLevel(self.version).map { $0 >= EtcdLevel(major, minor) } ?? false
     }
 
-    /// Whether the release is one of those that ``EtcdRelease/mayLoseEntries(_:)`` tells of.
-    var mayLoseEntries: Bool { self.type == .etcd && EtcdRelease.mayLoseEntries(self.version) }
+    /// See ``EtcdVersion/mayLoseEntries``.
+    var mayLoseEntries: Bool { self.type == .etcd && EtcdVersion(self.version)?.mayLoseEntries == true }
 
     /// The arguments before a member's flags. A `quorate` keeps the API and disk of 3.5 where nothing is said, so that one that
     /// knows no other takes these arguments too.
@@ -41,16 +40,6 @@ struct EngineProgram: Hashable, Sendable {
         let prefix = "etcd Version: "
         let line = output.split(separator: "\n").first { $0.hasPrefix(prefix) }
         return line.map { String($0.dropFirst(prefix.count)) }
-    }
-}
-
-/// What is known of etcd's own releases.
-public enum EtcdRelease {
-    /// Whether members of this release that are killed under load may come back without entries that the others have: 3.5.0 to
-    /// 3.5.2, which can note that an entry is applied before its changes are stored.
-    public static func mayLoseEntries(_ version: String) -> Bool {
-        let parts = version.prefix { $0 != "-" && $0 != "+" }.split(separator: ".").map { Int($0) }
-        return parts.count == 3 && parts[0] == 3 && parts[1] == 5 && parts[2].map { (0...2).contains($0) } ?? false
     }
 }
 

@@ -1,4 +1,5 @@
 import Bolt
+import Domain
 import EtcdWire
 import Mutations
 import Platform
@@ -61,7 +62,7 @@ import Testing
         #expect(inspection.isSound, "\(inspection.findings)")
         #expect(inspection.facts.log?.lastIndex == UInt64(made.entries.count))
         #expect(inspection.facts.database?.confState == ConfState(voters: [7]))
-        #expect(inspection.facts.fit?.oldest == DataVersion(3, 7))
+        #expect(inspection.facts.fit?.oldest == EtcdLevel(3, 7))
         #expect(try Verify.run(made.path, disk: made.disk).isSound)
         var follower = try LogFollower("\(made.path)/member/wal", after: 0, disk: made.disk)
         let followed = try follower.poll().compactMap { if case .entry(let entry) = $0 { entry } else { nil } }
@@ -70,7 +71,7 @@ import Testing
 
     @Test("What its log holds is restored, for any release", arguments: [2, 3] as [UInt64])
     func restored(seed: UInt64) throws {
-        for (place, release) in [DataVersion(3, 5), DataVersion(3, 6), DataVersion(3, 7)].enumerated() {
+        for (place, release) in [EtcdLevel(3, 5), EtcdLevel(3, 6), EtcdLevel(3, 7)].enumerated() {
             let made = try Self.made(seed: seed, applied: 20)
             var request = RestoreRequest(from: [made.path], to: "/new\(place)", bump: .by(0))
             request.release = release

@@ -1,4 +1,5 @@
 import Bolt
+import Domain
 import EtcdWire
 import Mutations
 import Platform
@@ -27,7 +28,7 @@ import WriteAheadLog
     }
 
     private static func restored(
-        _ made: Fabricated, _ release: DataVersion?
+        _ made: Fabricated, _ release: EtcdLevel?
     ) throws -> (report: RestoreReport, facts: DatabaseFacts) {
         var request = RestoreRequest(from: [made.path], to: "/new", bump: .by(0))
         request.release = release
@@ -40,8 +41,8 @@ import WriteAheadLog
     @Test("A restored directory is of the release that starts on it", arguments: ["3.6.0", "3.7.0"])
     func restores(from version: String) throws {
         for (release, cluster, storage) in [
-            (DataVersion(3, 4), "3.4.0", nil), (DataVersion(3, 5), "3.5.0", nil), (DataVersion(3, 6), "3.6.0", "3.6.0"),
-        ] as [(DataVersion, String, String?)] {
+            (EtcdLevel(3, 4), "3.4.0", nil), (EtcdLevel(3, 5), "3.5.0", nil), (EtcdLevel(3, 6), "3.6.0", "3.6.0"),
+        ] as [(EtcdLevel, String, String?)] {
             let (report, facts) = try Self.restored(try Self.made(version), release)
             #expect(facts.clusterVersion == cluster)
             #expect(facts.storageVersion == storage)
@@ -52,7 +53,7 @@ import WriteAheadLog
 
     @Test("A newer release stores the data its way itself; where none is named, versions stay")
     func keepsVersions() throws {
-        for release in [DataVersion(3, 7), nil] {
+        for release in [EtcdLevel(3, 7), nil] {
             let (report, facts) = try Self.restored(try Self.made("3.6.0"), release)
             #expect(facts.clusterVersion == (release == nil ? "3.6.0" : "3.7.0"))
             #expect(facts.storageVersion == "3.6.0")
@@ -64,7 +65,7 @@ import WriteAheadLog
     func endsDowngrade() throws {
         let made = try Self.made("3.6.0", downgrade: "3.5.0")
         #expect(try Inspect.run(made.path, disk: made.disk).facts.database?.downgradeTarget == "3.5.0")
-        let (report, facts) = try Self.restored(made, DataVersion(3, 6))
+        let (report, facts) = try Self.restored(made, EtcdLevel(3, 6))
         #expect(report.notes.contains { $0.contains("downgrade to 3.5.0") })
         #expect(facts.downgradeTarget == nil)
     }
@@ -74,19 +75,19 @@ import WriteAheadLog
     @Test("Which releases start on a member's data")
     func fits() throws {
         let made = try Self.made("3.6.0")
-        #expect(try ReleaseFit.read(made.path, disk: made.disk).refusal(of: DataVersion(3, 7)) == nil)
+        #expect(try ReleaseFit.read(made.path, disk: made.disk).refusal(of: EtcdLevel(3, 7)) == nil)
         let log = try Self.appendOlderRequest(made)
         var fit = try ReleaseFit.read(made.path, disk: made.disk)
-        #expect(fit.oldest == DataVersion(3, 6))
+        #expect(fit.oldest == EtcdLevel(3, 6))
         #expect(fit.olderRequest == 33)
-        #expect(fit.refusal(of: DataVersion(3, 5))?.contains("downgrade enable 3.5") == true)
-        #expect(fit.refusal(of: DataVersion(3, 6)) == nil)
-        #expect(fit.refusal(of: DataVersion(3, 7))?.contains("entry 33") == true)
+        #expect(fit.refusal(of: EtcdLevel(3, 5))?.contains("downgrade enable 3.5") == true)
+        #expect(fit.refusal(of: EtcdLevel(3, 6)) == nil)
+        #expect(fit.refusal(of: EtcdLevel(3, 7))?.contains("entry 33") == true)
         #expect(try Inspect.run(made.path, disk: made.disk).facts.fit == fit)
         try log.append(WALSnapshot(index: 33, term: 2, confState: ConfState(voters: [7])))
         try log.close()
         fit = try ReleaseFit.read(made.path, disk: made.disk)
-        #expect(fit.refusal(of: DataVersion(3, 7)) == nil)
+        #expect(fit.refusal(of: EtcdLevel(3, 7)) == nil)
     }
 
     @Test("Keys of the v2 API hold up an upgrade to 3.6; reads and deleted keys do not")
@@ -101,7 +102,7 @@ import WriteAheadLog
             return StoppedMember.check(made.path, for: "3.6.14", disk: made.disk)
         }
         #expect(try refusal(after: V2Request(method: "QGET", path: "")) == nil)
-        #expect(try ReleaseFit.read(made.path, disk: made.disk).newest == DataVersion(3, 5))
+        #expect(try ReleaseFit.read(made.path, disk: made.disk).newest == EtcdLevel(3, 5))
         #expect(try refusal(after: V2Request(method: "PUT", path: "/1/app/key", value: "1"))?.contains("/app/key") == true)
         #expect(StoppedMember.check(made.path, for: "3.5.30", disk: made.disk) == nil)
         var deletion = V2Request(method: "DELETE", path: "/1/app")
@@ -195,11 +196,11 @@ import WriteAheadLog
     }
 
     @Test func versions() {
-        #expect(DataVersion("3.6.14-rc.1") == DataVersion(3, 6))
-        #expect(DataVersion("3.10")?.description == "3.10")
-        #expect(DataVersion(3, 9) < DataVersion(3, 10))
+        #expect(EtcdLevel(validating: "3.6.14-rc.1") == EtcdLevel(3, 6))
+        #expect(EtcdLevel(validating: "3.10")?.description == "3.10")
+        #expect(EtcdLevel(3, 9) < EtcdLevel(3, 10))
         for wrong in ["", "3", "3.", "3.6.", "v3.6", "3.-6", "3.6.1.1", "3.99999999999999999999"] {
-            #expect(DataVersion(wrong) == nil, "\(wrong)")
+            #expect(EtcdLevel(validating: wrong) == nil, "\(wrong)")
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 internal import Bolt
 internal import EtcdWire
@@ -62,13 +63,13 @@ struct ClusterRows {
             self.authRevision = entry.value.reduce(0) { $0 << 8 | UInt64($1) }
         case ("cluster", "clusterVersion"):
             self.clusterVersion = text
-            if DataVersion(text) == nil { throw self.error(entry, "clusterVersion is not a version") }
+            if EtcdLevel(validating: text) == nil { throw self.error(entry, "clusterVersion is not a version") }
         case ("meta", "storageVersion"):
             self.storageVersion = text
-            if DataVersion(text) == nil { throw self.error(entry, "storageVersion is not a version") }
+            if EtcdLevel(validating: text) == nil { throw self.error(entry, "storageVersion is not a version") }
         case ("cluster", "downgrade"):
             guard let info = try? DowngradeInfo(json: Array(entry.value)),
-                !info.isEnabled || DataVersion(info.targetVersion) != nil
+                !info.isEnabled || EtcdLevel(validating: info.targetVersion) != nil
             else { throw self.error(entry, "downgrade is not JSON with a flag and a version") }
             self.downgradeTarget = info.isEnabled ? info.targetVersion : nil
         case ("meta", "confState"):

@@ -1,4 +1,5 @@
 internal import Bolt
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Store
@@ -13,7 +14,7 @@ struct NewClusterWriter {
     let bumpedRevision: Int64?
     let marksCompacted: Bool
     /// The release that starts on it; nil where that is not known.
-    let release: DataVersion?
+    let release: EtcdLevel?
 
     /// - Returns: What was dropped or changed of the old cluster's, in words. The alarm NOSPACE is raised again by the first
     ///   write where the cause is still there, and would keep the new cluster from writing where it is not. CORRUPT stays:
@@ -88,8 +89,8 @@ struct NewClusterWriter {
             }
             try transaction.remove(downgrade, in: cluster)
         }
-        func version(_ key: [UInt8], _ bucket: [UInt8]) throws(BoltError) -> DataVersion? {
-            try transaction.value(key, in: bucket).flatMap { DataVersion(String(decoding: $0, as: UTF8.self)) }
+        func version(_ key: [UInt8], _ bucket: [UInt8]) throws(BoltError) -> EtcdLevel? {
+            try transaction.value(key, in: bucket).flatMap { EtcdLevel(validating: String(decoding: $0, as: UTF8.self)) }
         }
         let (agreed, stored) = (try version(clusterKey, cluster), try version(storageKey, meta))
         let newest = [agreed, stored].compactMap(\.self).max()

@@ -14,7 +14,7 @@ public struct RestoreRequest: Sendable, Hashable {
     public var target: RestoreTarget
     public var cluster: NewCluster
     /// The release of etcd that is to start on the directory. Nil leaves the versions of the sources, which older ones refuse.
-    public var release: DataVersion?
+    public var release: EtcdLevel?
     /// The releases, such as `3.5.30`, that the members ran which wrote the WAL. Empty if they are not known. They decide on
     /// transactions that releases disagree about.
     public var sourceReleases: [String] = []

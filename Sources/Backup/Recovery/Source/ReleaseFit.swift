@@ -1,4 +1,5 @@
 internal import Bolt
+public import Domain
 internal import EtcdWire
 public import Platform
 
@@ -7,24 +8,24 @@ public import Platform
 /// Rules: etcd, `server/etcdserver/version/downgrade.go` and `server/storage/schema/schema.go`.
 public struct ReleaseFit: Sendable, Hashable {
     /// What the members agreed upon last; nil where they have not yet.
-    public var clusterVersion: DataVersion?
+    public var clusterVersion: EtcdLevel?
     /// How the database is stored, which is written down from 3.6 on.
-    public var storageVersion: DataVersion?
+    public var storageVersion: EtcdLevel?
     /// The last entry after the log's last snapshot that is a request of the older store; nil where there is none. Releases up
     /// to 3.5 publish members and versions by them, and 3.7 stops at one (`Apply` in its `server/etcdserver/apply/apply.go`).
     public var olderRequest: UInt64?
     var v2 = V2Content()
 
     /// The first release that starts on it.
-    public var oldest: DataVersion { [self.clusterVersion, self.storageVersion].compactMap(\.self).max() ?? DataVersion(3, 4) }
+    public var oldest: EtcdLevel { [self.clusterVersion, self.storageVersion].compactMap(\.self).max() ?? EtcdLevel(3, 4) }
     /// The last one that does; nil where none is known that does not.
-    public var newest: DataVersion? {
-        if !self.v2.isEmpty { return DataVersion(3, 5) }
+    public var newest: EtcdLevel? {
+        if !self.v2.isEmpty { return EtcdLevel(3, 5) }
         return self.olderRequest == nil ? nil : .first36
     }
 
     /// Why a release does not start on the data, and what helps; nil where it does.
-    public func refusal(of release: DataVersion) -> String? {
+    public func refusal(of release: EtcdLevel) -> String? {
         if release < self.oldest {
             return "the data is from etcd \(self.oldest), and \(release) cannot start on it: downgrade the cluster "
                 + "first (`etcdctl downgrade enable \(release)`), and wait until each member's storage version is "
@@ -56,8 +57,10 @@ public struct ReleaseFit: Sendable, Hashable {
             defer { try? opened.close() }
             (fit.clusterVersion, fit.storageVersion) = try inDatabase { () throws(BoltError) in
                 let root = try BoltFile(opened, size: file.imageSize).root
-                func version(_ bucket: String, _ key: String) throws(BoltError) -> DataVersion? {
-                    try root.bucket(bucket)?.entry(key).flatMap { DataVersion(String(decoding: $0.value, as: UTF8.self)) }
+                func version(_ bucket: String, _ key: String) throws(BoltError) -> EtcdLevel? {
+                    try root.bucket(bucket)?.entry(key).flatMap {
+                        EtcdLevel(validating: String(decoding: $0.value, as: UTF8.self))
+                    }
                 }
                 return (try version("cluster", "clusterVersion"), try version("meta", "storageVersion"))
             }
@@ -81,8 +84,8 @@ public struct ReleaseFit: Sendable, Hashable {
     /// Of facts that were gathered already.
     init(_ database: DatabaseFacts, _ log: LogFacts, _ members: LoggedMembers, _ snaps: [SnapFacts]) {
         self.v2 = members.v2Content(in: log, snaps)
-        self.clusterVersion = database.clusterVersion.flatMap { DataVersion($0) }
-        self.storageVersion = database.storageVersion.flatMap { DataVersion($0) }
+        self.clusterVersion = database.clusterVersion.flatMap { EtcdLevel(validating: $0) }
+        self.storageVersion = database.storageVersion.flatMap { EtcdLevel(validating: $0) }
         self.olderRequest = members.olderRequest(in: log)
     }
 }

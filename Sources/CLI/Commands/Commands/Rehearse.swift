@@ -43,7 +43,7 @@ struct Rehearse: AsyncParsableCommand {
     @OptionGroup var keyring: IdentityOptions
 
     func validate() throws {
-        if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
+        if let etcdVersion, EtcdLevel(validating: etcdVersion).map({ $0 >= EtcdLevel(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version must be 3.4 or later, such as 3.5, not \"\(etcdVersion)\".")
         }
     }

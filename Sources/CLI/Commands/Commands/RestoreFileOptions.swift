@@ -102,7 +102,7 @@ struct RestoreFileOptions: ParsableArguments {
         if self.bumpRevision == 0, self.markCompacted == true {
             throw ValidationError("--mark-compacted and --bump-revision 0 cannot be combined.")
         }
-        if let etcdVersion, DataVersion(etcdVersion).map({ $0 >= DataVersion(3, 4) && $0.major == 3 }) != true {
+        if let etcdVersion, EtcdLevel(validating: etcdVersion).map({ $0 >= EtcdLevel(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version must be 3.4 or later, such as 3.6, not \"\(etcdVersion)\".")
         }
         if let sourceVersion, sourceVersion.wholeMatch(of: /3\.\d+\.\d+/) == nil {
@@ -136,7 +136,7 @@ struct RestoreFileOptions: ParsableArguments {
         var request = RestoreRequest(
             from: paths, to: self.dataDir ?? self.snapshotFile ?? "", target: target, cluster: cluster,
             bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)
-        request.release = self.etcdVersion.flatMap { DataVersion($0) }
+        request.release = self.etcdVersion.flatMap { EtcdLevel(validating: $0) }
         request.sourceReleases = self.sourceVersion.map { [$0] } ?? []
         request.overridesRecordedRelease = self.sourceVersion != nil
         request.sourceClusterName = self.sourceCluster

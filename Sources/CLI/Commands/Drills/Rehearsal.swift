@@ -81,7 +81,7 @@ struct Rehearsal: Sendable {
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
         request.sourceClusterName = self.cluster
         request.allowsDamagedLog = self.allowsDamagedLog
-        request.release = DataVersion(self.engine.version)
+        request.release = EtcdLevel(validating: self.engine.version)
         return try await withCheckedThrowingContinuation { [request] continuation in
             startThread(named: "restore") {
                 let result = Result {

@@ -88,7 +88,7 @@ extension LiveExecutor {
             var request = RestoreRequest(
                 from: [database], to: wish.directory, cluster: NewCluster(name: member, members: [only], token: options.token))
             request.lastSeen = options.lastSeen
-            request.release = DataVersion(places.cluster.engine.version)
+            request.release = EtcdLevel(validating: places.cluster.engine.version)
             let data: RestoredData
             do {
                 data = try Self.finish(request, options, builder)

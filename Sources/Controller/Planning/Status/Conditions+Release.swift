@@ -23,7 +23,9 @@ extension MembershipRules {
 
     /// What is to be said of members whose release may lose entries; nil where there is none.
     fileprivate static func entryLoss(_ members: [MemberStatus]) -> String? {
-        let affected = members.filter { $0.engine == EngineType.etcd.rawValue && EtcdRelease.mayLoseEntries($0.version) }
+        let affected = members.filter {
+            $0.engine == EngineType.etcd.rawValue && EtcdVersion($0.version)?.mayLoseEntries == true
+        }
         guard !affected.isEmpty else { return nil }
         let versions = Set(affected.map(\.version)).sorted().joined(separator: " and ")
         return "Members run etcd \(versions). Versions 3.5.0 to 3.5.2 can lose entries if they are killed under load. "

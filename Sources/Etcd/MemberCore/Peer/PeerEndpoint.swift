@@ -1,3 +1,4 @@
+public import Domain
 public import EtcdWire
 
 /// The head of a request on a peer URL.
@@ -119,13 +120,13 @@ public struct PeerRefusal: Error, Sendable, Hashable {
 public struct PeerEndpoint: Sendable, Hashable {
     public var clusterID: UInt64
     public var memberID: UInt64
-    public var version: ReleaseVersion
+    public var version: EtcdVersion
     /// The oldest release that this member works with.
-    public var minimumClusterVersion: ReleaseVersion
+    public var minimumClusterVersion: EtcdVersion
 
     public init(
-        clusterID: UInt64, memberID: UInt64, version: ReleaseVersion,
-        minimumClusterVersion: ReleaseVersion = ReleaseVersion(3, 0, 0)
+        clusterID: UInt64, memberID: UInt64, version: EtcdVersion,
+        minimumClusterVersion: EtcdVersion = EtcdVersion(3, 0, 0)
     ) {
         self.clusterID = clusterID
         self.memberID = memberID
@@ -230,14 +231,14 @@ public struct PeerEndpoint: Sendable, Hashable {
 
     /// A member that tells no version is one of 2.0.
     private func checkCompatibility(_ request: PeerRequest) throws(PeerRefusal) {
-        func version(_ name: String) throws(PeerRefusal) -> ReleaseVersion {
+        func version(_ name: String) throws(PeerRefusal) -> EtcdVersion {
             let text = request[name]
-            guard let version = ReleaseVersion(text.isEmpty ? "2.0.0" : text) else { throw .incompatibleVersion }
+            guard let version = EtcdVersion(text.isEmpty ? "2.0.0" : text) else { throw .incompatibleVersion }
             return version
         }
         let server = try version(PeerHeaders.serverVersionName)
         let minimum = try version(PeerHeaders.minimumClusterVersionName)
-        guard server.release >= self.minimumClusterVersion.release, minimum.release <= self.version.release else {
+        guard server.level >= self.minimumClusterVersion.level, minimum.level <= self.version.level else {
             throw .incompatibleVersion
         }
         guard request[PeerHeaders.clusterIDName] == PeerHeaders.text(self.clusterID) else { throw .clusterIDMismatch }

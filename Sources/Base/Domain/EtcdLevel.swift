@@ -17,6 +17,12 @@ public struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible
         self.init(major, minor)
     }
 
+    /// The same, but nil if the patch number is malformed too. For flags and stored data.
+    package init?(validating text: String) {
+        guard let numbers = EtcdVersion.numbers(in: text), (2...3).contains(numbers.count) else { return nil }
+        self.init(numbers[0], numbers[1])
+    }
+
     public var next: EtcdLevel { EtcdLevel(self.major, self.minor + 1) }
     public var previous: EtcdLevel { EtcdLevel(self.major, self.minor - 1) }
 
