@@ -39,6 +39,10 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Backups", "Codecs Digests Domain Platform YAML"),
         Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
         Module("WALArchive", "Backups Codecs Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
+        Module(
+            "BackupClients",
+            "Backups Certificates HTTPClients HelperPrograms Platform S3 WALArchive AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix",
+            "NIOSSL"),
         Module("Recovery", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
     "Controller": [
@@ -94,12 +98,16 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Rendering", "Backups Domain Drills EtcdWire Platform Recovery Resources YAML ArgumentParser"),
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
         Module(
+            "ControllerService",
+            "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
+            "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesOperator Operator PKI Platform Recovery Rendering",
+            "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle"),
+        Module(
             "Commands",
-            "APIServer Adoption Agents Backups CMalloc CZlib Certificates ClusterState Codecs ControllerRuntime",
-            "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire HTTPClients HelperPrograms HTTPServer",
-            "KubernetesOperator Member MemberCore Operator PKI Pages Platform Recovery Rendering Resources Runtimes S3",
-            "Simulation WALArchive YAML ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL",
-            "ServiceLifecycle UnixSignals"),
+            "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControllerRuntime",
+            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator Member",
+            "MemberCore Operator Pages Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML",
+            "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
     "Deprecated": [
@@ -168,7 +176,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "AgentsTests",
             "Agents Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain EmbeddedStore",
-            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport Logging"),
+            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport BackupClients Logging"),
         Module("RuntimesTests", "Domain Platform Runtimes TestSupport"),
     ],
     "Kubernetes": [
@@ -192,7 +200,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "APIServer Adoption Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain Drills",
             "EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient",
             "KubernetesOperator ManifestGenerator Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport",
-            "YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+            "YAML ArgumentParser BackupClients ControllerService Logging NIOCore NIOHTTP1 NIOPosix"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
     ],
@@ -200,7 +208,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "EndToEndTests",
             "Backups Commands ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer KubernetesClient",
-            "Operator Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix",
+            "Operator Platform Resources TestSupport YAML AsyncHTTPClient BackupClients Logging NIOCore NIOHTTP1 NIOPosix",
             exclude: ["Stored"]),
         Module("TidyTests"),
     ],

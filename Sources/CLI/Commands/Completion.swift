@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import AsyncHTTPClient
+internal import ControllerService
 internal import HTTPClients
 internal import NIOCore
 internal import NIOHTTP1

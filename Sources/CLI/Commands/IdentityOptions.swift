@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import BackupClients
 internal import Backups
 internal import Codecs
 internal import Domain

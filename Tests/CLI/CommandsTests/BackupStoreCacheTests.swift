@@ -2,6 +2,7 @@ import Backups
 import Synchronization
 import Testing
 
+@testable import BackupClients
 @testable import Commands
 
 @Suite("The backup stores that the program has open")

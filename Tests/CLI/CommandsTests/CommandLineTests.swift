@@ -5,6 +5,7 @@ internal import Resources
 internal import TestSupport
 internal import Testing
 
+@testable internal import ControllerService
 @testable internal import Commands
 @testable import Domain
 

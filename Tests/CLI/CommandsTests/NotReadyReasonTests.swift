@@ -3,6 +3,7 @@ internal import Operator
 internal import Platform
 internal import Testing
 
+@testable internal import ControllerService
 @testable internal import Commands
 
 @Suite("Why a controller is not ready")

@@ -4,6 +4,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import BackupClients
 @testable import Commands
 @testable import S3
 

@@ -12,6 +12,7 @@ import Runtimes
 import S3
 import Testing
 
+@testable import BackupClients
 @testable import Commands
 @testable import DisasterRecovery
 @testable import PKI

@@ -10,6 +10,7 @@ import Resources
 import Runtimes
 import Testing
 
+@testable import BackupClients
 @testable import Commands
 @testable import DisasterRecovery
 @testable import Domain

@@ -6,6 +6,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import BackupClients
 @testable import Commands
 
 /// What travels between `HTTPS3Transport` and a store, byte for byte.

@@ -2,6 +2,7 @@ internal import Glibc
 internal import TestSupport
 internal import Testing
 
+@testable internal import ControllerService
 @testable internal import Commands
 @testable import Domain
 

@@ -13,7 +13,7 @@ internal import TestSupport
 internal import Testing
 
 @testable internal import Agents
-@testable internal import Commands
+@testable internal import BackupClients
 @testable import DisasterRecovery
 @testable import PKI
 

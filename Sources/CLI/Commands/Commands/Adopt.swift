@@ -1,5 +1,6 @@
 internal import Adoption
 internal import ArgumentParser
+internal import ControllerService
 internal import Domain
 internal import EtcdAPI
 internal import EtcdClient

@@ -1,5 +1,6 @@
 internal import Agents
 internal import ArgumentParser
+internal import ControllerService
 internal import Domain
 internal import Glibc
 internal import Logging

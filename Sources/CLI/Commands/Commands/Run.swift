@@ -2,6 +2,7 @@ internal import APIServer
 internal import Agents
 internal import ArgumentParser
 internal import Certificates
+internal import ControllerService
 internal import Domain
 internal import HTTPServer
 internal import KubernetesOperator
@@ -125,7 +126,7 @@ struct Run: AsyncParsableCommand {
 
     @Option(
         name: .long, help: ArgumentHelp("trace, debug, info, notice, warning, error or critical.", valueName: "level"),
-        completion: .list(RunOptions.logLevels))
+        completion: .list(LogOptions.levels))
     var logLevel = "info"
 
     func validate() throws {
@@ -134,8 +135,8 @@ struct Run: AsyncParsableCommand {
         _ = try self.listenAddress()
         _ = try self.joinListen.map { try self.hostAndPort($0) }
         _ = try self.metricsAddress()
-        guard RunOptions.logLevels.contains(self.logLevel) else {
-            throw ValidationError("--log-level must be one of \(RunOptions.logLevels.joined(separator: ", "))")
+        guard LogOptions.levels.contains(self.logLevel) else {
+            throw ValidationError("--log-level must be one of \(LogOptions.levels.joined(separator: ", "))")
         }
         if let url = self.stores.first(where: { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") }) {
             throw ValidationError("--store takes URLs such as http://127.0.0.1:2379, not \"\(url)\"")
@@ -156,12 +157,12 @@ struct Run: AsyncParsableCommand {
             specs: self.specs, dataDirectory: self.dataDir, keyFile: keyFile,
             listen: listen, listenFiles: self.listenFiles(), store: self.stores,
             storeFiles: self.storeFiles(), joinListen: self.joinListen.map { try self.hostAndPort($0) },
-            metricsListen: self.metricsAddress(), logFormat: self.logFormat, logLevel: self.logLevel,
+            metricsListen: self.metricsAddress(),
             kubernetes: self.kubernetes.run(
                 listen: listen, files: self.listenFiles(), keepsKeyFile: self.keyFile == nil),
             recovery: recovery)
-        if let recovery, !recovery.isApproved { throw try await Controller.show(recovery, options) }
-        try await Controller.run(options)
+        if let recovery, !recovery.isApproved { throw try await Controller.show(recovery, options, logFormat: self.logFormat) }
+        try await Controller.run(options, LogOptions(format: self.logFormat, level: self.logLevel))
     }
 
     private func hostAndPort(_ text: String) throws -> HostAndPort {
@@ -231,36 +232,6 @@ struct Run: AsyncParsableCommand {
         let backups = self.recovery.backupStores(among: self.allStores)
         return self.allStores.filter { !backups.contains($0) }
     }
-}
-
-/// The options of `quorate run`.
-struct RunOptions: Sendable, Hashable {
-    static let logLevels = ["trace", "debug", "info", "notice", "warning", "error", "critical"]
-
-    /// Files and directories.
-    var specs: [String]
-    var dataDirectory: String
-    var keyFile: String
-    var listen: ListenAddress
-    /// TLS for `listen`: the own certificate, and the authority of the clients' ones. Nil for clear text.
-    var listenFiles: TLSFiles?
-    /// URLs of the etcd cluster that holds the controller's state; empty for the embedded store.
-    var store: [String]
-    /// Who the controller is to an `https` store; nil shows nothing, and trusts what the system trusts.
-    var storeFiles: TLSFiles?
-    /// Where machines join; nil where none can.
-    var joinListen: HostAndPort?
-    /// Where metrics and probes are served beside the API's addresses; nil for those alone.
-    var metricsListen: HostAndPort?
-    /// Nil for the live table in the foreground of a terminal, and JSON lines elsewhere.
-    var logFormat: LogFormat?
-    var logLevel: String
-    /// Whether log lines go to a file in `dataDirectory`, as they do where there is a live table.
-    var logsToFile = false
-    /// Nil without Kubernetes.
-    var kubernetes: OperatorSettings?
-    /// Nil where no cluster is to be taken over.
-    var recovery: RecoveryRun?
 }
 
 extension LogFormat: ExpressibleByArgument {}

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ControllerService
 internal import Domain
 internal import Glibc
 internal import Rendering

@@ -1,6 +1,8 @@
 internal import APIServer
+internal import BackupClients
 internal import Backups
 internal import ClusterState
+internal import ControllerService
 internal import Domain
 internal import Drills
 internal import EtcdClient
@@ -86,11 +88,10 @@ enum DrillCopy {
         }
         let options = RunOptions(
             specs: [directory.spec], dataDirectory: directory.controller,
-            keyFile: "\(directory.controller)/secrets.key", listen: listen, store: [], logFormat: .json,
-            logLevel: "info", logsToFile: true)
+            keyFile: "\(directory.controller)/secrets.key", listen: listen, store: [])
         return try await withThrowingTaskGroup(of: DrillReport?.self) { group in
             group.addTask {
-                try await Controller.run(options)
+                try await Controller.run(options, LogOptions(format: .json, level: "info", usesFile: true))
                 return nil
             }
             group.addTask { try await body() }

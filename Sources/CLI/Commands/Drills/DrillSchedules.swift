@@ -1,4 +1,5 @@
 internal import ControllerRuntime
+internal import ControllerService
 internal import Drills
 internal import Logging
 internal import Operator

@@ -21,7 +21,7 @@ struct SnapshotTimeouts: Sendable {
     /// - Parameter failures: Consecutive failures, including this one.
     func retryDelay(afterFailures failures: Int, sentBytes: Int64) -> TimeAmount {
         guard failures > 1 else { return self.firstRetryDelay }
-        let first = Duration(self.firstRetryDelay)
+        let first = max(Duration(self.firstRetryDelay), .nanoseconds(1))
         let doubled = TimeAmount(Backoff(base: first, cap: first * 30).longestDelay(after: failures))
         return max(doubled, .seconds(min(sentBytes / Self.slowRate, 300)))
     }

@@ -4,7 +4,7 @@ internal import NIOPosix
 internal import Platform
 internal import TestSupport
 
-@testable internal import Commands
+@testable internal import BackupClients
 
 /// The bucket that holds the story's backups.
 final class StoryBucket: Sendable {

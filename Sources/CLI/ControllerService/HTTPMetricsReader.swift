@@ -1,27 +1,29 @@
 internal import AsyncHTTPClient
 internal import Certificates
-internal import EtcdAPI
+package import EtcdAPI
 internal import HTTPClients
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOSSL
-internal import Operator
+package import Operator
 
 /// Reads `/metrics` and other paths of members over HTTP, as the credentials say where they speak TLS.
-struct HTTPMetricsReader: MetricsReader, HTTPProbe {
+package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
     /// Members of etcd have 200 KiB.
     private static let longest = 8 << 20
 
     /// Whoever answers at a member's address cannot send the controller elsewhere.
     private static let client = HTTPClient.make(retriesConnection: false, followsRedirects: false)
 
-    func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]? {
+    package init() {}
+
+    package func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]? {
         guard case .response(200, let body) = await self.get("\(endpoint)/metrics", as: credentials), !Task.isCancelled
         else { return nil }
         return body
     }
 
-    func get(_ url: String, as credentials: ClientCredentials?) async -> HTTPProbeResult {
+    package func get(_ url: String, as credentials: ClientCredentials?) async -> HTTPProbeResult {
         var request = HTTPClientRequest(url: url)
         if let credentials, url.hasPrefix("https:") {
             let configuration = try? TLSConfiguration.client(

@@ -1,13 +1,13 @@
-internal import Backups
+package import Backups
 internal import HelperPrograms
-internal import Platform
-internal import S3
-internal import Synchronization
+package import Platform
+package import S3
+package import Synchronization
 internal import WALArchive
 
 /// Opens backup stores, and keeps one client for each.
-final class BackupStoreCache: BackupStores {
-    static let shared = BackupStoreCache()
+package final class BackupStoreCache: BackupStores {
+    package static let shared = BackupStoreCache()
 
     private struct State {
         var files: [BackupLocation: any BackupFiles] = [:]
@@ -24,12 +24,12 @@ final class BackupStoreCache: BackupStores {
         self.open = open
     }
 
-    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
+    package func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         if case .s3(let bucket) = place { self.state.withLock { $0.buckets[bucket.uri] = bucket } }
         return try self.client(of: place)
     }
 
-    func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+    package func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         let buckets = self.state.withLock { $0.buckets }
         let known = buckets.keys.filter { uri == $0 || uri.hasPrefix("\($0)/") }.max { $0.utf8.count < $1.utf8.count }
         if let known, let place = buckets[known] {
@@ -48,9 +48,9 @@ final class BackupStoreCache: BackupStores {
         return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
     }
 
-    func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
+    package func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
 
-    func secret(_ name: SecretName) throws(BackupError) -> [String: String] {
+    package func secret(_ name: SecretName) throws(BackupError) -> [String: String] {
         guard let read = Self.readSecret.withLock(\.self) else { throw .noKubernetes(name) }
         return try read(name)
     }
@@ -70,7 +70,7 @@ final class BackupStoreCache: BackupStores {
 
     /// The disk, on which the files of all stores can be read by path.
     /// - Parameter scratch: A directory for what was fetched.
-    func disk(over disk: any Disk, scratch: String) -> any Disk {
+    package func disk(over disk: any Disk, scratch: String) -> any Disk {
         BackupDisk(disk, stores: self, scratch: scratch)
     }
 
@@ -86,10 +86,10 @@ final class BackupStoreCache: BackupStores {
     }
 
     /// Set by an operator before it opens a store.
-    static let readSecret = Mutex<S3Files.ReadSecret?>(nil)
+    package static let readSecret = Mutex<S3Files.ReadSecret?>(nil)
 
     /// The endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
-    static func defaultEndpoint(of place: S3Location) -> String {
+    package static func defaultEndpoint(of place: S3Location) -> String {
         S3Files.defaultEndpoint(of: place, environment: self.environment, disk: RealDisk())
     }
 

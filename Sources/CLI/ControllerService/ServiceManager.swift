@@ -1,20 +1,20 @@
 internal import Glibc
 internal import Platform
-internal import ServiceLifecycle
+package import ServiceLifecycle
 internal import Synchronization
 
 /// Who started this program as a service and wants to hear how it goes: systemd, under `Type=notify`.
 ///
 /// Source: sd_notify(3).
-struct ServiceManager: Sendable {
-    enum News: String, Sendable {
+package struct ServiceManager: Sendable {
+    package enum News: String, Sendable {
         case ready = "READY=1"
         case stopping = "STOPPING=1"
     }
 
     /// This program's own. It is taken out of the environment: what a member or a command that is started from here told would
     /// be taken for news of this program.
-    static let own: ServiceManager = {
+    package static let own: ServiceManager = {
         let socket = ProcessEnvironment.variable("NOTIFY_SOCKET")
         unsafe unsetenv("NOTIFY_SOCKET")
         return ServiceManager(socket: socket)
@@ -24,7 +24,7 @@ struct ServiceManager: Sendable {
     let socket: String?
 
     /// - Parameter warn: Told what went wrong. The program can go on; what becomes of it, the service manager decides.
-    func tell(_ news: News, warn: (String) -> Void) {
+    package func tell(_ news: News, warn: (String) -> Void) {
         guard let socket = self.socket, !socket.isEmpty else { return }
         if let reason = Self.send(news.rawValue, to: socket) {
             warn("could not send \(news.rawValue) to the service manager at NOTIFY_SOCKET \(socket): \(reason)")
@@ -65,25 +65,25 @@ struct ServiceManager: Sendable {
 }
 
 /// Notifies systemd when all servers are ready, and when the program starts to shut down.
-final class ServiceNotifier: Service {
+package final class ServiceNotifier: Service {
     private let manager: ServiceManager
     private let awaited: Atomic<Int>
     private let warn: @Sendable (String) -> Void
 
     /// - Parameter servers: How many there are. Each calls ``serverRuns()`` once.
-    init(_ manager: ServiceManager, servers: Int, warn: @escaping @Sendable (String) -> Void) {
+    package init(_ manager: ServiceManager, servers: Int, warn: @escaping @Sendable (String) -> Void) {
         self.awaited = Atomic(servers)
         self.manager = manager
         self.warn = warn
     }
 
-    func serverRuns() {
+    package func serverRuns() {
         let left = self.awaited.subtract(1, ordering: .acquiringAndReleasing).newValue
         if left == 0 { self.manager.tell(.ready, warn: self.warn) }
     }
 
     /// Services end in reverse order: as the last of its group it speaks before the others end.
-    func run() async throws {
+    package func run() async throws {
         try? await gracefulShutdown()
         self.manager.tell(.stopping, warn: self.warn)
     }

@@ -1,15 +1,16 @@
 internal import APIServer
 internal import Agents
+internal import BackupClients
 internal import CMalloc
 internal import Certificates
 internal import ControllerRuntime
-internal import Domain
+package import Domain
 internal import EmbeddedStore
-internal import EtcdAPI
+package import EtcdAPI
 internal import EtcdClient
 internal import Glibc
 internal import KubernetesOperator
-internal import Logging
+package import Logging
 internal import Operator
 internal import PKI
 internal import Platform
@@ -19,21 +20,23 @@ internal import Resources
 internal import Runtimes
 internal import ServiceLifecycle
 internal import Synchronization
-internal import UnixSignals
 internal import WALArchive
 internal import YAML
 
 /// Puts the controller together and runs it until it is told to stop.
-enum Controller {
-    static func run(_ options: RunOptions) async throws {
+package enum Controller {
+    /// Shows the clusters in the state store until its task is cancelled.
+    package typealias StatusDisplay = @Sendable (any StoreClient) async -> Void
+
+    package static func run(
+        _ options: RunOptions, log: Logger, display: StatusDisplay?, makeDrills: (DrillEnvironment) -> any DrillService
+    ) async throws {
         // Fixed thresholds. Otherwise glibc raises them to the size of an upload's parts, and keeps freed parts in every arena.
         mallopt(M_MMAP_THRESHOLD, 2 << 20)
         mallopt(M_TRIM_THRESHOLD, 4 << 20)
         // Each arena keeps its freed memory, and by default there are eight for each core.
         mallopt(M_ARENA_MAX, 4)
         let (clock, disk) = (SystemClock(), RealDisk())
-        let isLive = options.logFormat == nil && Terminal.standardOutput().isTerminal
-        let log = self.logger(options, isLive: isLive, clock: clock)
         let connector = GRPCConnector()
         let deployment = try await self.kubernetes(options, disk, clock, log)
         let listeners = try self.listeners(options, deployment?.consoleKey, disk, log)
@@ -58,16 +61,16 @@ enum Controller {
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
         let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
-        let runner = DrillRunner(
-            directory: options.baseDirectory, dataDirectory: absolutePath(options.dataDirectory), runtime: runtime,
-            authorities: authorities, clock: clock)
-        let drills = DrillSchedules(server: listeners.inner, runner: runner, metrics: metrics.drills, log: log)
+        let drills = makeDrills(
+            DrillEnvironment(
+                server: listeners.inner, baseDirectory: options.baseDirectory, runtime: runtime, authorities: authorities,
+                metrics: metrics.drills))
         let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
         let news = ServiceNotifier(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
         var services: [any Service] = listeners.all.map { listener in
             APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
-                planner: Plans(ObjectReader(memory.client), observer, files, clock, options, runner, archives: everywhere),
+                planner: Plans(ObjectReader(memory.client), observer, files, clock, options, drills, archives: everywhere),
                 authorities: authorities, undeleter: executor,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
@@ -96,7 +99,7 @@ enum Controller {
             })
         if memory.kubernetes == nil { services.append(UntilShutdown { await memory.client.look() }) }
         if let pods { services.append(UntilShutdown { await pods.follow() }) }
-        if isLive { services.append(UntilShutdown { await LiveScreen(client: memory.client, clock: clock).run() }) }
+        if let display { services.append(UntilShutdown { await display(memory.client) }) }
         services.append(news)
         try await self.run(services, log) {
             await hosts.shutdown()
@@ -284,16 +287,13 @@ enum Controller {
         }
     }
 
-    /// Shows what `--recover` finds, also on machines that have joined this controller.
-    /// - Returns: What the command ends with: without approval the controller does not run. It is not thrown, because the
-    ///   optimizer of Swift 6.3 fails on that.
+    /// Describes what `--recover` finds, also on hosts that have joined this controller. It changes nothing.
+    /// - Returns: Why the search failed; nil if it did not.
     @inline(never)
-    static func show(_ recovery: RecoveryRun, _ options: RunOptions) async throws -> CommandError {
-        var options = options
-        options.logFormat = options.logFormat ?? .text
-        options.logLevel = "warning"
+    package static func preview(
+        _ recovery: RecoveryRun, _ options: RunOptions, log: Logger, show: (String) -> Void
+    ) async throws -> CommandError? {
         let (clock, connector) = (SystemClock(), GRPCConnector())
-        let log = self.logger(options, isLive: false, clock: clock)
         let directory = "\(options.dataDirectory)/store"
         var memory: Memory?
         // To look makes no memory, and a controller that runs has its own to itself.
@@ -304,13 +304,13 @@ enum Controller {
         }
         var failure: CommandError?
         do throws(CommandError) {
-            try await recovery.show(.standard(), client: memory?.client, keyFile: options.keyFile, log)
+            show(try await recovery.report(client: memory?.client, keyFile: options.keyFile, log))
         } catch {
             failure = error
         }
         await memory?.close()
         await connector.close()
-        return failure ?? .quietly(.unsafe)
+        return failure
     }
 
     private static func openMemory(
@@ -349,23 +349,6 @@ enum Controller {
             throw CommandError(.failed, "the controller's state store \(directory): \(error)")
         }
     }
-
-    // MARK: Logs
-
-    private static func logger(_ options: RunOptions, isLive: Bool, clock: SystemClock) -> Logger {
-        let level = Logger.Level(rawValue: options.logLevel) ?? .info
-        let format = options.logFormat ?? .json
-        // Log lines would break the live table, so they go to a file.
-        let descriptor = isLive || options.logsToFile ? LogFile.open(options.dataDirectory) : STDERR_FILENO
-        let sink: @Sendable (String) -> Void = { line in
-            Terminal.write(line, to: descriptor)
-            // In the background there is no table to break.
-            if isLive, !Terminal.isInForeground() { Terminal.write(line, to: STDERR_FILENO) }
-        }
-        return Logger(label: "quorate") { label in
-            LineLogHandler(label: label, level: level, format: format, clock: clock, write: sink)
-        }
-    }
 }
 
 /// Plans for the console, by the function that decides.
@@ -373,14 +356,14 @@ private struct Plans: PlanProvider {
     private let plans: ClusterPlans
     private let files: SpecFiles
     private let archives: any Disk
-    private let drills: DrillOutputs
+    private let drills: any DrillService
 
     /// - Parameter archives: Reads by path what is in any backup store.
     init(
         _ objects: ObjectReader, _ observer: LiveObserver, _ files: SpecFiles, _ clock: SystemClock, _ options: RunOptions,
-        _ drills: DrillRunner, archives: any Disk
+        _ drills: any DrillService, archives: any Disk
     ) {
-        self.drills = drills.outputs
+        self.drills = drills
         self.files = files
         self.archives = archives
         self.plans = ClusterPlans(
@@ -393,7 +376,7 @@ private struct Plans: PlanProvider {
         return try await self.plans.plan(for: cluster, proposed: proposed)
     }
 
-    func output(ofDrill drill: ResourceIdentity) -> Node? { self.drills.output(of: drill)?.document }
+    func output(ofDrill drill: ResourceIdentity) -> Node? { self.drills.output(of: drill) }
     func catchUp() async { await self.files.catchUp() }
     func refusal(of cluster: ResourceIdentity) async -> String? { await self.files.refusal(of: cluster) }
     func backups(of cluster: EtcdCluster) async throws -> BackupReport {
@@ -407,61 +390,5 @@ private struct UntilShutdown: Service {
 
     func run() async throws {
         await cancelWhenGracefulShutdown { await self.body() }
-    }
-}
-
-/// The live table on standard output, drawn twice a second while the program is in the foreground.
-private final class LiveScreen: Sendable {
-    private let client: any StoreClient
-    private let clock: SystemClock
-    private let screen = Mutex(Screen())
-
-    init(client: any StoreClient, clock: SystemClock) {
-        self.client = client
-        self.clock = clock
-    }
-
-    func run() async {
-        await withTaskGroup { group in
-            group.addTask {
-                // After Ctrl-Z and `fg` the shell's lines stand below the table: the next one begins after them.
-                for await _ in await UnixSignalsSequence(trapping: .sigcont) { self.screen.withLock { $0 = Screen() } }
-            }
-            await self.draw()
-            group.cancelAll()
-        }
-    }
-
-    private func draw() async {
-        let objects = ObjectStore(self.client)
-        while !Task.isCancelled {
-            if Terminal.isInForeground() {
-                let clusters = (try? await objects.list(EtcdCluster.self).items) ?? []
-                let terminal = Terminal.standardOutput()
-                let lines = LiveTable.lines(
-                    clusters, now: self.clock.now(), style: terminal.style, width: terminal.width, height: terminal.height)
-                // It may have been put into the background while it asked.
-                if Terminal.isInForeground() { Terminal.draw(self.screen.withLock { $0.redraw(lines) }, to: STDOUT_FILENO) }
-            } else {
-                self.screen.withLock { $0 = Screen() }
-            }
-            try? await self.clock.sleep(for: .milliseconds(500))
-        }
-    }
-}
-
-/// The log of a controller that draws a table.
-private enum LogFile {
-    /// - Returns: The open file's descriptor; -1, to which writes are dropped, when it cannot be opened.
-    static func open(_ directory: String) -> Int32 {
-        try? RealDisk().makeDirectory(directory)
-        return unsafe Glibc.open("\(directory)/controller.log", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-    }
-}
-
-extension RunOptions {
-    /// Where relative paths of specs start. In a pod nothing can be written but the data.
-    fileprivate var baseDirectory: String {
-        self.kubernetes == nil ? ProcessEnvironment.currentDirectory : absolutePath(self.dataDirectory)
     }
 }
