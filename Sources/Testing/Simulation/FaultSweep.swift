@@ -33,9 +33,18 @@ public struct FaultSweep: Sendable {
     }
 
     /// Every effect of every scenario under every fault, scenarios beside each other.
-    public static func everything() async -> Outcome {
+    public static func everything() async -> Outcome { await self.everything { _, _ in } }
+
+    /// - Parameter progress: Called when a scenario has finished, which takes minutes.
+    package static func everything(progress: @escaping @Sendable (_ scenario: String, Outcome) -> Void) async -> Outcome {
         await withTaskGroup(of: Outcome.self) { group in
-            for scenario in Scenario.all { group.addTask { await FaultSweep(scenario).run() } }
+            for scenario in Scenario.all {
+                group.addTask {
+                    let outcome = await FaultSweep(scenario).run()
+                    progress(scenario.name, outcome)
+                    return outcome
+                }
+            }
             return await group.reduce(into: Outcome()) { sum, outcome in
                 sum.runs += outcome.runs
                 sum.failures += outcome.failures

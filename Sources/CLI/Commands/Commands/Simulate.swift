@@ -108,7 +108,9 @@ struct Simulate: AsyncParsableCommand {
     }
 
     private func sweep() async throws {
-        let outcome = await FaultSweep.everything()
+        let outcome = await FaultSweep.everything { scenario, outcome in
+            self.show("\(scenario): \(outcome.runs) runs, \(outcome.failures.count) violations", isOK: outcome.failures.isEmpty)
+        }
         for failure in outcome.failures { Terminal.write("\(failure)\n", to: STDOUT_FILENO) }
         guard outcome.failures.isEmpty else {
             throw CommandError(.failed, "\(outcome.failures.count) invariants were violated in \(outcome.runs) runs")
