@@ -175,8 +175,8 @@ let tests: KeyValuePairs<String, [Module]> = [
     "Runtimes": [
         Module(
             "AgentsTests",
-            "Agents Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain EmbeddedStore",
-            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport BackupClients Logging"),
+            "Agents BackupClients Backups Certificates ClusterState ControllerRuntime DisasterRecovery Domain EmbeddedStore",
+            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport Logging"),
         Module("RuntimesTests", "Domain Platform Runtimes TestSupport"),
     ],
     "Kubernetes": [
@@ -197,18 +197,18 @@ let tests: KeyValuePairs<String, [Module]> = [
     "CLI": [
         Module(
             "CommandsTests",
-            "APIServer Adoption Backups Certificates ClusterState Commands ControllerRuntime DisasterRecovery Domain Drills",
-            "EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient",
-            "KubernetesOperator ManifestGenerator Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport",
-            "YAML ArgumentParser BackupClients ControllerService Logging NIOCore NIOHTTP1 NIOPosix"),
+            "APIServer Adoption BackupClients Backups Certificates ClusterState Commands ControllerRuntime ControllerService",
+            "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes",
+            "HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Platform Recovery",
+            "Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
     ],
     "Project": [
         Module(
             "EndToEndTests",
-            "Backups Commands ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer KubernetesClient",
-            "Operator Platform Resources TestSupport YAML AsyncHTTPClient BackupClients Logging NIOCore NIOHTTP1 NIOPosix",
+            "BackupClients Backups ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer",
+            "KubernetesClient Operator Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix",
             exclude: ["Stored"]),
         Module("TidyTests"),
     ],

@@ -69,7 +69,7 @@ package struct AdoptionFinding: Sendable, Hashable {
     }
 
     private static func releases(_ old: OldCluster) -> [Self] {
-        let releases = Set(old.versions.map { EtcdLevel($0) ?? EtcdLevel(0, 0) }).sorted()
+        let releases = Set(old.versions.map(OldCluster.level)).sorted()
         guard let lowest = releases.first else { return [] }
         if releases.count > 1 {
             let list = releases.map(\.description).joined(separator: " and ")

@@ -34,12 +34,15 @@ package struct OldCluster: Sendable, Hashable {
     /// The releases of its members, such as 3.5.1, the lowest first.
     var versions: [String] {
         Set(self.members.compactMap { $0.status?.version }.filter { !$0.isEmpty }).sorted {
-            Release($0) == Release($1) ? $0 < $1 : Release($0) < Release($1)
+            (Self.level(of: $0), $0) < (Self.level(of: $1), $1)
         }
     }
 
     /// The lowest release, which decides what the cluster can do.
-    var release: EtcdLevel { self.versions.first.flatMap { EtcdLevel($0) } ?? EtcdLevel(0, 0) }
+    var release: EtcdLevel { Self.level(of: self.versions.first ?? "") }
+
+    /// A version that cannot be parsed counts as the oldest.
+    static func level(of version: String) -> EtcdLevel { EtcdLevel(version) ?? EtcdLevel(0, 0) }
 }
 
 /// A member of such a cluster.

@@ -291,7 +291,7 @@ package enum Controller {
     /// - Returns: Why the search failed; nil if it did not.
     @inline(never)
     package static func preview(
-        _ recovery: RecoveryRun, _ options: RunOptions, log: Logger, show: (String) -> Void
+        _ recovery: RecoveryRun, _ options: RunOptions, log: Logger, show: ([String]) -> Void
     ) async throws -> CommandError? {
         let (clock, connector) = (SystemClock(), GRPCConnector())
         let directory = "\(options.dataDirectory)/store"

@@ -39,7 +39,7 @@ package struct RecoveryRun: Sendable, Hashable {
 
     /// Describes what is found, and changes nothing.
     /// - Parameter client: The memory of this controller; nil where it has none yet.
-    func report(client: (any StoreClient)?, keyFile: String, _ log: Logger) async throws(CommandError) -> String {
+    func report(client: (any StoreClient)?, keyFile: String, _ log: Logger) async throws(CommandError) -> [String] {
         let found = try await self.with(client, keyFile, log) { (takeover) throws(CommandError) in
             let found = try await takeover.find()
             guard let client else { return found }

@@ -13,7 +13,7 @@ enum Architecture {
     static let never: [String: Set<String>] = [
         "Operator": memberInternals, "ClusterState": memberInternals,
         "Planning": memberInternals.union(["EtcdAPI", "Recovery", "WALArchive", "ControllerRuntime", "Logging"]),
-        // They use the protocols of EtcdAPI, and Commands supplies the connection.
+        // They use the protocols of EtcdAPI, and ControllerService supplies the connection.
         "ControllerRuntime": ["EtcdClient"], "EmbeddedStore": ["EtcdClient"], "APIServer": ["EtcdClient"],
         "Simulation": ["EtcdClient", "KubernetesClient"], "Drills": ["EtcdClient", "KubernetesClient"],
     ]

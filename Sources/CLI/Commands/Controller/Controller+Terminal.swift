@@ -1,4 +1,3 @@
-internal import APIServer
 internal import ControllerService
 internal import Domain
 internal import Platform

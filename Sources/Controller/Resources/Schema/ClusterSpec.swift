@@ -145,9 +145,9 @@ extension RuntimeSpec: Fielded {
 }
 
 extension MemberPorts: Fielded {
-    static var blank: MemberPorts { MemberPorts() }
+    package static var blank: MemberPorts { MemberPorts() }
 
-    mutating func fields(_ list: inout Fields) {
+    package mutating func fields(_ list: inout Fields) {
         let further = "each further member on the same host adds \(Self.step)."
         list.field("client", &self.client, .integer(1...64_000), "The client port; \(further)")
         list.field("peer", &self.peer, .integer(1...64_000), "The peer port; \(further)")
@@ -299,9 +299,9 @@ extension DirectoryStoreSpec: Fielded {
 }
 
 extension Retention: Fielded {
-    static var blank: Retention { Retention() }
+    package static var blank: Retention { Retention() }
 
-    mutating func fields(_ list: inout Fields) {
+    package mutating func fields(_ list: inout Fields) {
         list.field("keepLast", &self.keepLast, .integer(1...100_000), "The number of newest snapshots to keep.")
         list.field(
             "hourly", &self.hourly, .integer(0...100_000),
