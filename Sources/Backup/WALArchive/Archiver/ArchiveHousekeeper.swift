@@ -85,6 +85,7 @@ final class ArchiveHousekeeper {
     private func advanceStart(to start: LogPosition?) {
         guard let start, start.index > self.findings?.start?.index ?? 0 else { return }
         self.findings?.start = start
+        if let mark = self.findings?.mark, mark.index < start.index { self.findings?.mark = nil }
     }
 
     // MARK: Retention
@@ -106,8 +107,9 @@ final class ArchiveHousekeeper {
                 self.retained = kept
                 self.isRetentionDue = isRefused
             }
-            // An archive that began after the snapshot, as at a handover, would date it by its own first mark.
-            guard let index, end.location.base <= index, index <= end.index, self.findings?.mark == nil else { return }
+            // An archive that starts after the snapshot, because of a handover or a loss, would date it by its first mark.
+            let start = max(end.location.base, self.findings?.start?.index ?? 0)
+            guard let index, start <= index, index <= end.index, self.findings?.mark == nil else { return }
             self.findings?.mark = try directory.proof(of: index).map { TimeMark(index: index, time: $0.time) }
         }
     }
