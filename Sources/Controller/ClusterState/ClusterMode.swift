@@ -12,7 +12,7 @@ package enum ClusterMode: Sendable, Hashable {
         self = status.activeAdoption == nil ? .managed : .adopting
     }
 
-    /// Throws if no rule of this mode may choose the action.
+    /// Throws if the mode forbids the action. During an adoption, those are the changes that a withdrawal would not undo.
     package func check(_ action: Action) throws(ActionError) {
         switch (self, action.id.kind) {
         case (.adopting, .restore), (.adopting, .enableAuthentication), (.adopting, .changeRootPassword),

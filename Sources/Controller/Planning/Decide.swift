@@ -5,7 +5,7 @@ internal import ClusterState
 public func decide(_ input: DecisionInput) -> Decision {
     var builder = DecisionBuilder(input)
     builder.recordObservations()
-    // A rule can change the mode, so it is read for each list.
+    // The mode is read for each list. A rule that changes it must return a result, which skips the rest of its list.
     if let result = builder.firstResult(of: builder.rules.availability) { return builder.decision(result) }
     var result = builder.firstResult(of: builder.rules.changes)
     // A rule that only waits, as for a learner that hangs, does not hold up backups and maintenance.

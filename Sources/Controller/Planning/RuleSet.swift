@@ -115,6 +115,7 @@ struct RuleSet: Sendable {
         .backups { $0.removeSnapshots() },
     ]
 
+    /// Deleting old data is the least urgent use of the disk.
     private static let cleanup: [Rule] = [
         .restore { $0.discardStagedData() },
         .membership { $0.clearRemoved() },

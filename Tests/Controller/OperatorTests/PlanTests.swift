@@ -89,16 +89,19 @@ private struct Site {
         cluster.spec.paused = true
         let objects = ObjectStore(self.store)
         _ = try await objects.create(cluster)
-        let (disk, store) = (self.disk, self.snapshots)
-        let executor = LiveExecutor(
-            runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
-            archives: self.archives, clock: self.clock, disk: disk, boundsStoreWaits: false)
         let reconciler = ClusterReconciler(
-            objects: objects, executor: executor, clock: self.clock, baseDirectory: "/srv",
+            objects: objects, executor: self.executor, clock: self.clock, baseDirectory: "/srv",
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         _ = try await reconciler.reconcile("default", "orders")
         return try await objects.get(EtcdCluster.self, key: cluster.storeKey)
+    }
+
+    var executor: LiveExecutor {
+        let store = self.snapshots
+        return LiveExecutor(
+            runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
+            archives: self.archives, clock: self.clock, disk: self.disk, boundsStoreWaits: false)
     }
 
     /// Rises with each write to the controller's store.
@@ -179,6 +182,21 @@ struct PlanTests {
         let made = try #require(try await site.look(at: site.cluster("u2")))
         #expect(try site.mark == mark && made.status.members.isEmpty)
         #expect(made.status.blocked.contains { $0.action == "Adopt" })
+        try await site.store.close()
+    }
+}
+
+@Suite("Cluster modes")
+struct ClusterModeTests {
+    @Test("The executor rejects an action that the cluster's mode forbids")
+    func executor() async throws {
+        var play = AdoptionTests.play(3)
+        #expect(play.run { ClusterMode($0.status) == .adopting })
+        let (site, cluster) = (try await Site(mark: nil), play.cluster)
+        let error = await #expect(throws: ActionError.self) {
+            try await site.executor.perform(.enableAuthentication(via: []), on: cluster)
+        }
+        #expect(error?.reason == "NotAllowed")
         try await site.store.close()
     }
 }

@@ -143,15 +143,6 @@ package struct RuleContext<State> {
         self.output.events.append(event)
     }
 
-    // MARK: Retries and jobs
-
-    mutating func forgetFailure(of action: Action) { self.all.memory.failures[action.retryID] = nil }
-    mutating func forgetSuccess(of action: Action) { self.all.memory.successes[action.id] = nil }
-
-    mutating func forgetFailures(withReason reason: String) {
-        self.all.memory.failures = self.memory.failures.filter { $0.value.reason != reason }
-    }
-
     /// Cancels the jobs that are in the way of an action, unless one of them must finish first.
     /// - Returns: The job that the action has to wait for; nil if it may be carried out.
     private mutating func resolveConflicts(of action: Action) -> Job? {
@@ -257,7 +248,17 @@ extension MembershipRules {
     }
 }
 
+extension BackupRules {
+    mutating func forgetFailure(of action: Action) { self.all.memory.failures[action.retryID] = nil }
+}
+
 extension RestoreRules {
+    mutating func forgetSuccess(of action: Action) { self.all.memory.successes[action.id] = nil }
+
+    mutating func forgetUnrestorableFailures() {
+        self.all.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
+    }
+
     mutating func cancelRestoreJob() { self.cancel(.restore) }
     mutating func issueCertificates() -> RuleResult? { self.enter(SecurityState.self) { $0.issueCertificates() } }
     mutating func startMembers() -> RuleResult? { self.enter(MembershipState.self) { $0.startMembers() } }

@@ -193,7 +193,7 @@ extension RestoreRules {
         self.cancelRestoreJob()
         self.state.movedAside = []
         self.state.resolved[choice.question.asker] = nil
-        self.forgetFailures(withReason: ActionError.unrestorable)
+        self.forgetUnrestorableFailures()
         self.enterRecovery()
     }
 

@@ -4,10 +4,9 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-/// Taking a restore back: what it moved aside is brought back by another one.
-extension RestoreRules {
-    // MARK: Cancelling
+// Taking a restore back: what it moved aside is brought back by another one.
 
+extension RestoreRules {
     /// Gives up a restore that nobody wants any more, as long as no data was moved aside for it. The old members are started
     /// again, as any that do not run.
     mutating func cancelRestore(_ restoration: Restoration) -> RuleResult? {
