@@ -77,7 +77,13 @@ extension Story {
 
         try await self.deployment.startController()
         try await self.waitForController()
-        let report = try await self.backups()
+        // Until then the start of the recovery window is about to move.
+        let report = try await poll(
+            within: Self.timeout, every: .seconds(1), "retention removes the WAL before the oldest snapshot"
+        ) {
+            let report = try await self.backups()
+            return report.snapshots.contains { $0.takenAt <= report.window?.earliest ?? report.time } ? report : nil
+        }
         try #require(report.snapshots.count >= snapshots)
         try #require(report.time - #require(report.window).earliest > .seconds(4 * 86_400))
     }
