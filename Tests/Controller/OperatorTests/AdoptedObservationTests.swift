@@ -82,6 +82,16 @@ struct AdoptedObservationTests {
         #expect(await observer.follower(place, of: leader) == nil)
     }
 
+    @Test("A preview waits for members that are slower than the reconciler's probe")
+    func slowMembers() async throws {
+        let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
+        let observer = LiveObserver(
+            runtime: OneMember(isThere: false), connector: SlowConnector(base: OldCluster(leader: 2), latency: .seconds(3)),
+            archives: LogArchives(disk: disk, clock: clock), authorities: OldAccess(), clock: clock, disk: disk)
+        let seen = try #require(await observer.observe(Self.cluster(["http://10.0.0.1:2379"])).adopted)
+        #expect(seen.failure == nil && seen.membership?.members.count == 3)
+    }
+
     @Test("Without a leader the members are told of, and no list counts")
     func noLeader() async throws {
         let seen = try #require(
@@ -287,4 +297,16 @@ private struct OldAccess: CertificateAuthorities {
         try self.others.credentials(from: files)
     }
     func expiry(of file: String) throws(ActionError) -> Timestamp { try self.others.expiry(of: file) }
+}
+
+/// Fails every call whose timeout is shorter than `latency`.
+private struct SlowConnector: EtcdConnector {
+    let base: any EtcdConnector
+    let latency: Duration
+
+    func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
+        (timeout < self.latency ? FakeConnector() : self.base).connect(to: endpoints, timeout: timeout, as: credentials)
+    }
+
+    func close() async {}
 }

@@ -226,8 +226,8 @@ extension LiveObserver {
         return await self.userRefusal(at: member.endpoint)
     }
 
-    func userRefusal(at endpoint: String) async -> String? {
-        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
+    func userRefusal(at endpoint: String, timeout: Duration = Self.probeTimeout) async -> String? {
+        let connection = self.connect([endpoint], timeout: timeout)
         do {
             _ = try await connection.range(RangeRequest(key: [0], serializable: true))
             return nil
@@ -252,8 +252,10 @@ extension LiveObserver {
     }
 
     /// - Parameter isCurrent: Whether the list must be what a quorum has agreed on. Else it may be old.
-    func membership(at endpoint: String, isCurrent: Bool = true) async -> ObservedMembership? {
-        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
+    func membership(
+        at endpoint: String, isCurrent: Bool = true, timeout: Duration = Self.probeTimeout
+    ) async -> ObservedMembership? {
+        let connection = self.connect([endpoint], timeout: timeout)
         guard let list = try? await connection.memberList(MemberListRequest(linearizable: isCurrent)) else { return nil }
         return ObservedMembership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
     }

@@ -86,17 +86,6 @@ extension LiveObserver {
         return seen
     }
 
-    /// A member that asks for a user is reachable, so its login gets more time than a probe: on a busy host, or with a high
-    /// `--bcrypt-cost`, checking the password takes seconds. A preview has no later observation that could use the token.
-    private func status(ofAdopted endpoint: String) async throws(EtcdError) -> StatusResponse {
-        do throws(EtcdError) {
-            return try await self.connect([endpoint], timeout: Self.probeTimeout).status()
-        } catch {
-            guard error.needsUser else { throw error }
-            return try await self.connect([endpoint], timeout: .seconds(5)).status()
-        }
-    }
-
     /// Asks each endpoint once, side by side.
     /// - Parameter adoption: What to show those that the spec does not name.
     private func ask(_ endpoints: [String], _ adoption: Adoption? = nil) async -> [Response] {
@@ -105,7 +94,8 @@ extension LiveObserver {
             for endpoint in endpoints {
                 group.addTask {
                     do throws(EtcdError) {
-                        return Response(endpoint: endpoint, status: try await self.status(ofAdopted: endpoint))
+                        let status = try await self.connect([endpoint], timeout: self.adoptionTimeout).status()
+                        return Response(endpoint: endpoint, status: status)
                     } catch {
                         let message = error.description
                         return Response(endpoint: endpoint, failure: error.needsUser ? Self.wantsUser(message) : message)
@@ -149,7 +139,7 @@ extension LiveObserver {
     private func list(_ observed: ObservedCluster, _ responses: [Response], _ clusterID: UInt64) async -> ObservedMembership? {
         if let own = observed.membership, own.clusterID == clusterID { return own }
         for response in responses.filter(\.leads) + responses.filter({ $0.status != nil && !$0.leads }) {
-            let list = await self.membership(at: response.endpoint, isCurrent: false)
+            let list = await self.membership(at: response.endpoint, isCurrent: false, timeout: self.adoptionTimeout)
             if let list, list.clusterID == clusterID { return list }
         }
         return nil
@@ -183,8 +173,10 @@ extension LiveObserver {
         let ownTerm = observed.membership == nil ? 0 : observed.leaderTerm(of: list.clusterID)
         let leader = responses.filter(\.leads).max { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }
         if let leader, leader.status?.raftTerm ?? 0 > ownTerm {
-            seen.membership = await self.membership(at: leader.endpoint)
-            if let refusal = await self.userRefusal(at: leader.endpoint) { seen.failure = Self.wantsUser(refusal) }
+            seen.membership = await self.membership(at: leader.endpoint, timeout: self.adoptionTimeout)
+            if let refusal = await self.userRefusal(at: leader.endpoint, timeout: self.adoptionTimeout) {
+                seen.failure = Self.wantsUser(refusal)
+            }
         } else {
             seen.membership = observed.membership
         }
@@ -206,7 +198,7 @@ extension LiveObserver {
         }
         let endpoint = leader?.endpoint ?? responses.first { $0.status != nil }?.endpoint
         do throws(EtcdError) {
-            if let endpoint { seen.alarms = try await self.connect([endpoint], timeout: Self.probeTimeout).alarms() }
+            if let endpoint { seen.alarms = try await self.connect([endpoint], timeout: self.adoptionTimeout).alarms() }
         } catch {
             seen.failure = seen.failure ?? "a member reports an alarm, but the alarms cannot be listed: \(error)"
         }

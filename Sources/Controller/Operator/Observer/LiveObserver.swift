@@ -27,6 +27,8 @@ public struct LiveObserver: ClusterObserver {
 
     /// How long one member may take to answer.
     static let probeTimeout = LiveExecutor.probeTimeout
+    /// The same for a member of a cluster that is being adopted.
+    private(set) var adoptionTimeout = LiveObserver.probeTimeout
 
     /// An observer that changes nothing.
     /// - Parameter archives: Of these only what they last found is read.
@@ -43,6 +45,8 @@ public struct LiveObserver: ClusterObserver {
             listings: { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) },
             archives: ObservedArchives { await archives.observation(of: $0) },
             authorities: authorities, credentials: Credentials(), clock: clock, clientScans: nil)
+        // A preview is the first contact, and has no next observation. Connecting and checking a password can take seconds.
+        self.adoptionTimeout = .seconds(5)
     }
 
     fileprivate init(
