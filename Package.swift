@@ -310,10 +310,19 @@ while isCore {
     guard let index = modules.firstIndex(where: { !present.isSuperset(of: $0.module.imports) }) else { break }
     modules.remove(at: index)
 }
+// `scripts/sanitize` builds only the targets that it runs, and what they import.
+let chosen = Context.environment["QUORATE_TARGETS"].map { names($0) }
+if var pending = chosen {
+    var needed: Set<String> = []
+    while let name = pending.popLast() {
+        if needed.insert(name).inserted { pending += modules.first { $0.module.name == name }?.module.imports ?? [] }
+    }
+    modules.removeAll { !needed.contains($0.module.name) }
+}
 var targets = cTargets + modules.map { target($0.module, in: $0.directory) }
 
 // The benchmarks need LMDB, so only `scripts/benchmark` and CI build them.
-if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore {
+if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore, chosen == nil {
     let benchmarks = Module(
         "Benchmarks", "Bolt CLMDB ClusterState EmbeddedStore EtcdAPI EtcdClient EtcdWire Operator Planning Platform Resources",
         "Simulation Store")
@@ -327,5 +336,5 @@ if Context.environment["QUORATE_PLANTED"] != nil {
 }
 
 let package = Package(
-    name: "quorate", products: isCore ? [] : products,
+    name: "quorate", products: isCore || chosen != nil ? [] : products,
     dependencies: usedLibraries.map { .package(url: $0.url, exact: $0.version) }, targets: targets)
