@@ -19,7 +19,7 @@ public struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible
 
     /// The same, but nil if the patch number is malformed too. For flags and stored data.
     package init?(validating text: String) {
-        guard let numbers = EtcdVersion.numbers(in: text), (2...3).contains(numbers.count) else { return nil }
+        guard let numbers = ReleaseVersion.numbers(in: text), (2...3).contains(numbers.count) else { return nil }
         self.init(numbers[0], numbers[1])
     }
 

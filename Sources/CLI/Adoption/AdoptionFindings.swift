@@ -81,7 +81,7 @@ package struct AdoptionFinding: Sendable, Hashable {
         if lowest > EtcdLevel(3, 7) {
             return [.obstacle("This version of Quorate does not support etcd \(lowest).", "Upgrade Quorate.")]
         }
-        let frail = old.versions.filter { EtcdVersion($0)?.mayLoseEntries == true }
+        let frail = old.versions.filter { ReleaseVersion($0)?.mayLoseEntries == true }
         guard let first = frail.first else { return [] }
         return [
             .warning(

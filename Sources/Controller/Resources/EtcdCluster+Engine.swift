@@ -64,7 +64,7 @@ extension Engine {
             guard member.engine != EngineType.native.rawValue, EtcdLevel(member.version) == self.level.previous else {
                 return false
             }
-            return EtcdVersion(member.version).map { $0.patch < patch } ?? false
+            return ReleaseVersion(member.version).map { $0.patch < patch } ?? false
         }
         return early.map {
             "upgrading to etcd \(self.level) requires \(needed) or later, and \($0.name) runs \($0.version): "

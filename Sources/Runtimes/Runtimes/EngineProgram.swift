@@ -21,8 +21,8 @@ struct EngineProgram: Hashable, Sendable {
         EtcdLevel(self.version).map { $0 >= EtcdLevel(major, minor) } ?? false
     }
 
-    /// See ``EtcdVersion/mayLoseEntries``.
-    var mayLoseEntries: Bool { self.type == .etcd && EtcdVersion(self.version)?.mayLoseEntries == true }
+    /// See ``ReleaseVersion/mayLoseEntries``.
+    var mayLoseEntries: Bool { self.type == .etcd && ReleaseVersion(self.version)?.mayLoseEntries == true }
 
     /// The arguments before a member's flags. A `quorate` keeps the API and disk of 3.5 where nothing is said, so that one that
     /// knows no other takes these arguments too.

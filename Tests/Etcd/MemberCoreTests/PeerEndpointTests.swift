@@ -10,7 +10,7 @@ struct PeerEndpointTests {
     private static let peer: UInt64 = 0x91BC_3C39_8FB3_C146
     private static let removed: UInt64 = 0xDEAD
     private static let endpoint = PeerEndpoint(
-        clusterID: 0xEF37_AD9D_C622_A7C4, memberID: 0x8211_F1D0_F64F_3269, version: EtcdVersion(3, 5, 1))
+        clusterID: 0xEF37_AD9D_C622_A7C4, memberID: 0x8211_F1D0_F64F_3269, version: ReleaseVersion(3, 5, 1))
 
     private static func decide(
         _ method: String, _ path: String, _ change: (inout PeerHeaders) -> Void = { _ in }

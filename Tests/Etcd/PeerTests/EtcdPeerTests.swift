@@ -31,7 +31,7 @@ struct EtcdPeerTests {
 
         let endpoint = PeerEndpoint(
             clusterID: try #require(members.headers["x-etcd-cluster-id"].flatMap { PeerHeaders.id($0) }), memberID: own.id,
-            version: try #require(EtcdVersion(told.server)))
+            version: try #require(ReleaseVersion(told.server)))
         var statuses: Set<Int> = []
         for request in Self.requests(to: endpoint, removed: removed) {
             let decision = endpoint.decide(request, isPeer: { _ in false }, isRemoved: { $0 == removed })

@@ -24,7 +24,7 @@ extension MembershipRules {
     /// What is to be said of members whose release may lose entries; nil where there is none.
     fileprivate static func entryLoss(_ members: [MemberStatus]) -> String? {
         let affected = members.filter {
-            $0.engine == EngineType.etcd.rawValue && EtcdVersion($0.version)?.mayLoseEntries == true
+            $0.engine == EngineType.etcd.rawValue && ReleaseVersion($0.version)?.mayLoseEntries == true
         }
         guard !affected.isEmpty else { return nil }
         let versions = Set(affected.map(\.version)).sorted().joined(separator: " and ")

@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdWire
 internal import NIOCore
 internal import NIOHTTP1

@@ -49,7 +49,7 @@ final class PeerTransport: Sendable {
         group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: ServingSecurity, meter: PeerMeter,
         snapshotTimeouts: SnapshotTimeouts = SnapshotTimeouts()
     ) {
-        guard let version = EtcdVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
+        guard let version = ReleaseVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
         let endpoint = PeerEndpoint(clusterID: identity.clusterID, memberID: identity.memberID, version: version)
         let loop = group.next()
         self.mailbox = mailbox

@@ -14,30 +14,30 @@ enum ClusterVersion {
     /// Source: etcd 3.6, `server/etcdserver/version/monitor.go`, `decideClusterVersion`.
     static func decide(own: String, others: [UInt64: String?], current: String?, target: String? = nil) -> String? {
         let oldest = Self.oldest(own, others)
-        guard let current, let now = EtcdVersion(current)?.level else {
+        guard let current, let now = ReleaseVersion(current)?.level else {
             return oldest.map { "\($0.major).\($0.minor).0" } ?? Self.minimum
         }
         guard let oldest else { return nil }
-        if let target = target.flatMap({ EtcdVersion($0)?.level }) {
+        if let target = target.flatMap({ ReleaseVersion($0)?.level }) {
             // Members that are older than what comes after the target could not read what the others still write.
             guard target.next == now, target.next == oldest else { return nil }
             return "\(target.major).\(target.minor).0"
         }
         // Leaders up to 3.5 also go back by themselves: etcd 3.5, `server/etcdserver/server.go`, `monitorVersions`.
-        let goesBack = (EtcdVersion(own)?.level.minor ?? 0) < 6 && oldest.next == now
+        let goesBack = (ReleaseVersion(own)?.level.minor ?? 0) < 6 && oldest.next == now
         guard oldest.major == now.major, oldest > now || goesBack else { return nil }
         return "\(oldest.major).\(oldest.minor).0"
     }
 
     /// Whether all members are of the release that the cluster may go back to: then it has.
     static func isReached(_ target: String, own: String, others: [UInt64: String?]) -> Bool {
-        guard let target = EtcdVersion(target)?.level else { return false }
-        return ([own] + others.values).allSatisfy { $0.flatMap { EtcdVersion($0)?.level } == target }
+        guard let target = ReleaseVersion(target)?.level else { return false }
+        return ([own] + others.values).allSatisfy { $0.flatMap { ReleaseVersion($0)?.level } == target }
     }
 
     /// Nil where the release of a member is not known.
     private static func oldest(_ own: String, _ others: [UInt64: String?]) -> EtcdLevel? {
-        let releases = ([own] + others.values).map { $0.flatMap { EtcdVersion($0)?.level } }
+        let releases = ([own] + others.values).map { $0.flatMap { ReleaseVersion($0)?.level } }
         return releases.contains { $0 == nil } ? nil : releases.compactMap(\.self).min()
     }
 }

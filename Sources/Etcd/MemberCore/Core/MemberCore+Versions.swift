@@ -93,10 +93,10 @@ extension MemberCore {
         // Before the first entry nobody can say.
         self.isStorageDue = self.storageVersion == nil
         let waiting = self.migration.take()
-        guard let agreed = self.store.clusterVersion.flatMap(EtcdVersion.init)?.level,
-            let own = EtcdVersion(self.configuration.level.server)?.level,
-            let oldest = EtcdVersion(MemberLevel.v35.cluster)?.level,
-            let previous = self.storageVersion, let current = EtcdVersion(previous)?.level
+        guard let agreed = self.store.clusterVersion.flatMap(ReleaseVersion.init)?.level,
+            let own = ReleaseVersion(self.configuration.level.server)?.level,
+            let oldest = ReleaseVersion(MemberLevel.v35.cluster)?.level,
+            let previous = self.storageVersion, let current = ReleaseVersion(previous)?.level
         else { return }
         let due = min(agreed, own)
         // Older ones are not told apart.
@@ -146,7 +146,7 @@ extension MemberLevel {
     /// Whether a new member of this release can live with what the cluster's members agreed upon.
     package func checkJoining(_ url: String, _ cluster: PeerVersion) throws(MemberError) {
         // Where one of its own release lives, it can.
-        if let other = EtcdVersion(cluster.server)?.level, other == EtcdVersion(self.server)?.level { return }
+        if let other = ReleaseVersion(cluster.server)?.level, other == ReleaseVersion(self.server)?.level { return }
         guard let refusal = MemberParts.refusal(self, cluster: cluster.cluster, storage: nil) else { return }
         throw MemberError(.configuration, "\(url): \(refusal)")
     }
@@ -198,8 +198,8 @@ extension MemberParts {
     ///   - cluster: What the cluster agreed upon.
     ///   - storage: What the rows say they are of.
     static func refusal(_ level: MemberLevel, cluster: String?, storage: String?) -> String? {
-        guard let own = EtcdVersion(level.server)?.level else { return nil }
-        if let cluster = cluster.flatMap(EtcdVersion.init)?.level {
+        guard let own = ReleaseVersion(level.server)?.level else { return nil }
+        if let cluster = cluster.flatMap(ReleaseVersion.init)?.level {
             let name = "\(cluster.major).\(cluster.minor)"
             if cluster > own {
                 return "is of a cluster of etcd \(name), and this member is one of \(level.rawValue); start it with "
@@ -212,7 +212,7 @@ extension MemberParts {
             }
         }
         // Releases up to 3.5 know of no such row, and nothing else differs.
-        if level > .v35, let storage = storage.flatMap(EtcdVersion.init)?.level, storage > own {
+        if level > .v35, let storage = storage.flatMap(ReleaseVersion.init)?.level, storage > own {
             let name = "\(storage.major).\(storage.minor)"
             return "was written by etcd \(name), and this member is one of \(level.rawValue); start it with "
                 + "--etcd-version \(name) until its status says that its storage is of \(level.rawValue)"

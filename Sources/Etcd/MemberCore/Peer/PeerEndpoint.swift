@@ -120,13 +120,13 @@ public struct PeerRefusal: Error, Sendable, Hashable {
 public struct PeerEndpoint: Sendable, Hashable {
     public var clusterID: UInt64
     public var memberID: UInt64
-    public var version: EtcdVersion
+    public var version: ReleaseVersion
     /// The oldest release that this member works with.
-    public var minimumClusterVersion: EtcdVersion
+    public var minimumClusterVersion: ReleaseVersion
 
     public init(
-        clusterID: UInt64, memberID: UInt64, version: EtcdVersion,
-        minimumClusterVersion: EtcdVersion = EtcdVersion(3, 0, 0)
+        clusterID: UInt64, memberID: UInt64, version: ReleaseVersion,
+        minimumClusterVersion: ReleaseVersion = ReleaseVersion(3, 0, 0)
     ) {
         self.clusterID = clusterID
         self.memberID = memberID
@@ -231,9 +231,9 @@ public struct PeerEndpoint: Sendable, Hashable {
 
     /// A member that tells no version is one of 2.0.
     private func checkCompatibility(_ request: PeerRequest) throws(PeerRefusal) {
-        func version(_ name: String) throws(PeerRefusal) -> EtcdVersion {
+        func version(_ name: String) throws(PeerRefusal) -> ReleaseVersion {
             let text = request[name]
-            guard let version = EtcdVersion(text.isEmpty ? "2.0.0" : text) else { throw .incompatibleVersion }
+            guard let version = ReleaseVersion(text.isEmpty ? "2.0.0" : text) else { throw .incompatibleVersion }
             return version
         }
         let server = try version(PeerHeaders.serverVersionName)

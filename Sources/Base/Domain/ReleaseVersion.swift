@@ -1,5 +1,5 @@
 /// A version of etcd, such as 3.5.21. A suffix after `-` or `+` is ignored.
-public struct EtcdVersion: Sendable, Hashable, CustomStringConvertible {
+public struct ReleaseVersion: Sendable, Hashable, CustomStringConvertible {
     /// The major and minor number, which decide compatibility.
     package var level: EtcdLevel
     package var patch: Int
