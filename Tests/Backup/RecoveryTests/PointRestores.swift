@@ -85,8 +85,10 @@ struct PointRestores {
 
     private func restore(_ target: RestoreTarget, _ log: String) throws -> RestoreReport {
         let out = "\(self.directory.path)/out"
-        let request = RestoreRequest(
+        var request = RestoreRequest(
             from: self.snapshots + [log], to: out, target: target, bump: .by(0), timeMarks: self.moments.map(\.mark))
+        // A long workload has transactions whose outcome depends on the version, and compacts the evidence away.
+        request.sourceReleases = [self.member.binary.release]
         defer {
             self.remove(out)
             self.remove("\(out).report.json")

@@ -16,7 +16,9 @@ extension EndToEnd {
         private static let changes =
             unsafe getenv("QUORATE_STORE_CHANGES").flatMap { unsafe Int64(String(cString: $0)) } ?? 1000
 
-        @Test("An etcd with a quota of 12 MB takes all changes of statuses", .timeLimit(.minutes(5)))
+        @Test(
+            "An etcd with a quota of 12 MB takes all changes of statuses", .timeLimit(.minutes(5 * max(1, Self.changes / 1000)))
+        )
         func manyChanges() async throws {
             let store = try await EtcdProcess.start(try EtcdBinary.find(.v35), extra: ["--quota-backend-bytes=12582912"])
             let connector = GRPCConnector()
