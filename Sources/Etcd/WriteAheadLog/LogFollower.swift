@@ -51,9 +51,10 @@ public struct LogFollower {
             // Looked up before reading on: once the next segment has its name, this one has all it will ever have.
             let next = try self.successor()
             let before = self.offset
-            try self.readOn(into: &records)
+            let reachedEnd = try self.readOn(into: &records)
             read += Int(self.offset - before)
-            if self.offset > before { continue }
+            // Another read would only chase the writer, which may append faster than a remote disk responds.
+            if self.offset > before, !reachedEnd || next != nil { continue }
             guard let next else {
                 self.isAtEnd = self.isTailEmpty || self.isTailTorn
                 break
@@ -85,8 +86,10 @@ public struct LogFollower {
     }
 
     /// Reads the whole records of one chunk.
-    private mutating func readOn(into records: inout [Record]) throws(WALError) {
+    /// - Returns: Whether they were the last ones: only zeros follow, for half a chunk or up to the end of the file.
+    private mutating func readOn(into records: inout [Record]) throws(WALError) -> Bool {
         var bytes = try self.bytes(Self.chunk)
+        var isEndOfFile = bytes.count < Self.chunk
         if bytes.count >= Frame.headerBytes {
             let field = Frame.lengthField(bytes, at: 0)
             let length = Int(clamping: field & 0x00FF_FFFF_FFFF_FFFF)
@@ -94,6 +97,7 @@ public struct LogFollower {
             // A length that reaches past the file is of a record that is being written, or damage; both wait.
             if length > bytes.count - 2 * Frame.headerBytes, Int64(length) <= size - self.offset {
                 bytes = try self.bytes(length + 2 * Frame.headerBytes)
+                isEndOfFile = false
             }
         }
         var at = 0
@@ -110,6 +114,7 @@ public struct LogFollower {
         self.offset += Int64(at)
         self.isTailEmpty = bytes.isZero(at..<bytes.count)
         if at > 0 { self.isTailTorn = false }
+        return self.isTailEmpty && (isEndOfFile || bytes.count - at >= Self.chunk / 2)
     }
 
     private func bytes(_ count: Int) throws(WALError) -> [UInt8] {
