@@ -513,6 +513,15 @@ struct SentArchiveTests {
         builder = DecisionBuilder(input)
         builder.backups { $0.measureArchive() }
         #expect(builder.restorableWindow?.latest == input.now - .seconds(300))
+
+        // In a directory store, a later time mark does not show that the writes before it were archived.
+        var segment = SegmentSummary(directory: "/archive", name: "0.wal", clusterID: id, after: 0, last: position.index)
+        segment.times = (input.now - .seconds(400))...input.now
+        input.observed.archives.segments = [segment]
+        input.observed.archive?.spool = nil
+        let report = BackupAccount.report(input)
+        #expect(report.window?.latest.seconds == input.now.seconds - 300)
+        #expect(report.stretches.last?.latest == report.window?.latest)
     }
 }
 
