@@ -79,6 +79,8 @@ private final class RemoteFile: DiskFile {
     private let files: any RemoteFiles
     private let part = Mutex(Part())
     private static let leastRead = 32 << 10
+    /// Reads of this size are not extended. The WAL archiver makes them, and must never get an old copy of the WAL's end.
+    private static let largeRead = 256 << 10
 
     init(_ place: HostPath, _ files: any RemoteFiles) {
         self.place = place
@@ -109,7 +111,7 @@ private final class RemoteFile: DiskFile {
         }
         if let known { return known }
         // Who reads on reads much.
-        let last = self.part.withLock { $0.next == offset ? $0.bytes.count : 0 }
+        let last = self.part.withLock { $0.next == offset && count < Self.largeRead ? $0.bytes.count : 0 }
         let wanted = min(max(count, last * 2, Self.leastRead), ClusterFiles.longest)
         let bytes = try self.files.read(self.place, at: offset, count: wanted)
         let part = Part(offset: offset, bytes: bytes, next: offset + Int64(min(count, bytes.count)))
