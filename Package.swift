@@ -101,7 +101,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "ControllerService",
             "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
             "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesOperator Operator PKI Platform Recovery Rendering",
-            "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle"),
+            "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle UnixSignals"),
         Module(
             "Commands",
             "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControllerRuntime",

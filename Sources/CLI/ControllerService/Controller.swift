@@ -20,6 +20,7 @@ internal import Resources
 internal import Runtimes
 internal import ServiceLifecycle
 internal import Synchronization
+internal import UnixSignals
 internal import WALArchive
 internal import YAML
 

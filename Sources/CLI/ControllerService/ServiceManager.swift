@@ -1,6 +1,6 @@
 internal import Glibc
 internal import Platform
-package import ServiceLifecycle
+internal import ServiceLifecycle
 internal import Synchronization
 
 /// Who started this program as a service and wants to hear how it goes: systemd, under `Type=notify`.

@@ -419,7 +419,7 @@ struct AdoptionTests {
         func order(old: Int, replicas: Int) -> String {
             var (own, old, text) = (0, old, "")
             while old > 0 {
-                if DecisionBuilder.isAdditionDue(own: own, old: old, replicas: replicas) {
+                if MembershipRules.isAdditionDue(own: own, old: old, replicas: replicas) {
                     (own, text) = (own + 1, text + "+")
                 } else {
                     (old, text) = (old - 1, text + "-")
