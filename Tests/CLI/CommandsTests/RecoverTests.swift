@@ -12,6 +12,7 @@ import Testing
 
 @testable import BackupClients
 @testable import Commands
+@testable import ControllerService
 @testable import DisasterRecovery
 @testable import Domain
 @testable import PKI
