@@ -518,6 +518,7 @@ struct SentArchiveTests {
         var segment = SegmentSummary(directory: "/archive", name: "0.wal", clusterID: id, after: 0, last: position.index)
         segment.times = (input.now - .seconds(400))...input.now
         input.observed.archives.segments = [segment]
+        input.observed.snapshots?.snapshots[0].labels.takenAt = start
         input.observed.archive?.spool = nil
         let report = BackupAccount.report(input)
         #expect(report.window?.latest.seconds == input.now.seconds - 300)
