@@ -35,7 +35,7 @@ final class BackupHistory {
     let isBucket: Bool
     private var random: SeededRandom
     private var now = Timestamp(seconds: 1_800_000_000)
-    private let disk = SimulatedDisk(seed: 1)
+    private let disk = ChangeObservingDisk(SimulatedDisk(seed: 1))
     private let files: any BackupFiles
     private let reader: any Disk
     private let path: String
@@ -130,6 +130,13 @@ final class BackupHistory {
     func liveDisk(willRead: @escaping (String) -> Void = { _ in }) -> any Disk {
         let keyring = Keyring(remedy: "") { [identities = self.identities] in identities }
         return DecodingDisk(ReadObservingDisk(self.reader, willRead: willRead), keyring: keyring, scratch: "/scratch")
+    }
+
+    /// Writes, and calls `read` before each step that changes a directory store.
+    func write(count: Int, whileReading read: @escaping () -> Void) throws {
+        self.disk.willChange = { if $0.hasPrefix("/store/") { read() } }
+        defer { self.disk.willChange = { _ in } }
+        for _ in 0..<count { try self.write() }
     }
 
     /// Writes enough to close several segments, and prunes from the spool what was uploaded.
@@ -227,7 +234,7 @@ final class BackupHistory {
         guard let member = self.member else { return }
         try member.store.prepareCommit()
         try member.backend.commit()
-        let image = try self.disk.contents(of: "\(member.directory)/member/snap/db")
+        let image = try self.disk.disk.contents(of: "\(member.directory)/member/snap/db")
         self.snapshotCount += 1
         // Names and cluster ids are in no order, so that only the chain of manifests can order them.
         let writer = try await self.snapshots.begin(

@@ -88,11 +88,11 @@ private struct SoundPoints {
         self.segment.map { $0.clusterID == clusterID && $0.entries.upperBound == .max && $0.hasEntries } ?? false
     }
 
-    /// Whether the damaged segment follows the point's snapshot, so that a restore may read it to find the point.
+    /// Whether the damaged segment has or follows the last entry of the point's snapshot, so that a restore may read it.
     func mayRead(for point: BackupHistory.Point) -> Bool {
         let own = self.snapshots.filter { $0.labels.clusterID == point.clusterID && $0.contents.raftIndex < point.index }
         guard let segment, segment.clusterID == point.clusterID else { return false }
-        return segment.entries.upperBound > own.map(\.contents.raftIndex).max() ?? 0
+        return segment.entries.upperBound >= own.map(\.contents.raftIndex).max() ?? 0
     }
 
     func isSound(_ point: BackupHistory.Point, byTime: Bool) -> Bool {
@@ -106,8 +106,9 @@ private struct SoundPoints {
 
 @Suite("The catalog of a backup store")
 struct CatalogTests {
-    /// Seed 16 damages the last segment of a path, and restores to a time in the segment before it.
-    private static let seeds = Set(0..<UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 8)).union([16]).sorted()
+    /// Seed 16 damages the last segment of a path, and restores to a time in the segment before it. In seed 92,
+    /// retention removes every segment that a restore has just listed.
+    private static let seeds = Set(0..<UInt64(Environment.number("QUORATE_CATALOG_SEEDS") ?? 8)).union([16, 92]).sorted()
 
     @Test(
         "What it offers restores to the model's data, no sound point is refused, and retention keeps its window",

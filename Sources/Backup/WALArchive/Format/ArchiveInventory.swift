@@ -205,6 +205,10 @@ public struct ArchiveInventory {
         var first = try names.contains(ArchiveDirectory.startName) ? self.firstKept(in: directory) : ""
         while true {
             let segments = try self.summarize(names, from: first, in: directory, location)
+            // The archive is not empty: retention always keeps a segment, so that one was begun after the listing.
+            if segments.isEmpty, names.contains(where: { SegmentFile($0) != nil }) {
+                throw BackupError(.conflict, "\(directory): retention removed its segments while they were listed; try again")
+            }
             guard segments.contains(where: { $0.damage != nil || $0.lacksTimes }) else { return segments }
             // Files that retention deleted after the names were listed look like damage.
             let current = try self.firstKept(in: directory)
@@ -349,7 +353,7 @@ public struct ArchiveInventory {
         let sizes: (log: Int64, times: Int64)
         do throws(DiskError) {
             // The pieces are listed first, so that the sizes include all of them while the segment grows.
-            names = try self.source.list(folder).filter { UInt64($0) != nil }
+            names = try self.source.list(folder).filter(ArchivePiece.isPiece)
             sizes = (
                 try self.disk.stat(segment.path)?.size ?? 0,
                 try self.disk.stat(segment.path + ArchiveDirectory.timesSuffix)?.size ?? 0

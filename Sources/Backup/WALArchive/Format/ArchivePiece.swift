@@ -56,6 +56,10 @@ public struct ArchivePiece: Sendable, Hashable {
         let digits = String(number)
         return "\(segment)\(Self.folderSuffix)/\(String(repeating: "0", count: max(0, 16 - digits.utf8.count)))\(digits)"
     }
+
+    /// Whether a name in a folder of pieces is that of a piece. A directory also has the temporary file of the piece that is
+    /// being written, which stays there if its writer crashes.
+    static func isPiece(_ leaf: String) -> Bool { leaf.utf8.count >= 16 && UInt64(leaf) != nil }
 }
 
 // MARK: The file

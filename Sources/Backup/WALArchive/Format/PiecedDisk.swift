@@ -21,11 +21,23 @@ package final class PiecedDisk: Disk {
         var all = Set(names)
         for folder in names where folder.hasSuffix(".wal\(ArchivePiece.folderSuffix)") {
             let segment = String(folder.dropLast(ArchivePiece.folderSuffix.count))
+            // The folder is created before its first piece. Until then it is no evidence of a segment.
+            if !all.contains(segment), try !self.hasPieces("\(path)/\(folder)") {
+                all.remove(folder)
+                continue
+            }
             for name in [segment, segment + ArchiveDirectory.timesSuffix] where !all.contains(name) {
                 if try self.pieced("\(path)/\(name)") != nil { all.insert(name) }
             }
         }
-        return all.count == names.count ? names : all.sorted()
+        return all.count == names.count && all.isSuperset(of: names) ? names : all.sorted()
+    }
+
+    private func hasPieces(_ folder: String) throws(DiskError) -> Bool {
+        do throws(DiskError) { return try self.disk.list(folder).contains(where: ArchivePiece.isPiece) } catch {
+            guard error.code == ENOENT else { throw error }
+            return false
+        }
     }
 
     package func stat(_ path: String) throws(DiskError) -> FileInfo? {

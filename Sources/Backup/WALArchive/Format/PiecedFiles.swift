@@ -167,8 +167,8 @@ public final class PiecedFiles: BackupFiles {
     private func chain(
         of segment: String, _ files: [BackupFile], needsBytes: Bool, needsAll: Bool = false, isLast: Bool
     ) throws(BackupError) -> PieceChain? {
-        let present = files.enumerated().prefix { $0.element.name == ArchivePiece.name(segment, UInt64($0.offset)) }
-            .map(\.element)
+        let present = files.filter { ArchivePiece.isPiece(FileName($0.name).leaf) }.enumerated()
+            .prefix { $0.element.name == ArchivePiece.name(segment, UInt64($0.offset)) }.map(\.element)
         var chain = self.known(segment) ?? PieceChain(segment)
         if needsBytes, !chain.hasBytes { chain = PieceChain(segment) }
         chain.cut(to: present)
