@@ -30,9 +30,6 @@ struct FileWindow: Sendable {
         return self.bytes.count >= count
     }
 
-    /// Lets the part in memory go: what comes next is read anew.
-    mutating func forget() { self.bytes = [] }
-
     /// Where the file's last byte that is not zero ends; `offset` where there is none from there on.
     func endOfContent(from offset: Int) throws(WALError) -> Int {
         var (place, end) = (offset, offset)

@@ -163,9 +163,9 @@ public struct LogCursor: Sendable {
             return
         }
         let bytes = try window.read(0, count: window.size)
-        // Its member runs, and has written on since this end was seen.
+        // Its member runs, and has appended since this end was seen. A slow reader that followed it would never finish.
         if Frame.validRecord(bytes, at: self.offset, continuing: self.crc) != nil {
-            self.window?.forget()
+            self.end = .clean
             return
         }
         let tail = Tail(

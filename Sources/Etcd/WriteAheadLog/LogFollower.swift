@@ -69,7 +69,7 @@ public struct LogFollower {
     package mutating func verifyTail() throws(WALError) {
         guard !self.isAtEnd else { return }
         var cursor = LogReader.cursor(self.directory, segments: [self.name], disk: self.disk)
-        while try cursor.nextRecord() != nil {}
+        while cursor.place.offset <= self.offset, try cursor.nextRecord() != nil {}
         self.isTailTorn = cursor.place.offset == self.offset
         self.isAtEnd = self.isTailTorn
     }

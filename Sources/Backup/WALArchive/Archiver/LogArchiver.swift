@@ -59,7 +59,7 @@ public final class LogArchiver {
         public var began: String?
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
-        /// Whether the member's WAL had no new record. A round reads only a few megabytes of it.
+        /// Whether the round read to the end of the member's WAL. A round reads only a few megabytes of it.
         var isAtEndOfLog = false
     }
 
@@ -192,7 +192,7 @@ public final class LogArchiver {
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt, isAtEndOfLog: records.isEmpty)
+            began: self.began, caughtUpAt: caughtUpAt, isAtEndOfLog: records.isEmpty || follower.isAtEnd)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while

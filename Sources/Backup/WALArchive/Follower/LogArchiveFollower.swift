@@ -24,7 +24,7 @@ actor LogArchiveFollower {
     /// Whether the archiver waits for what the bucket has: the archive here is to continue that.
     private var awaitsBucket: Bool
     private var isClosed = false
-    /// Whether the last round read records, so that more may follow.
+    /// Whether the last round stopped before the end of the WAL.
     private var mayHaveMoreRecords = false
     /// How far the archive here was durable after the last round that succeeded.
     private var spooled: Spooled?
