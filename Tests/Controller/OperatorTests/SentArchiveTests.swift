@@ -502,6 +502,7 @@ struct SentArchiveTests {
         let (start, position) = (input.now - .seconds(600), LogPosition(index: .max, term: 1))
         var archive = ArchiveObservation(
             base: LogPosition(index: 0, term: 0), position: position, clusterID: id, openedAt: start)
+        input.observed.snapshots?.snapshots[0].labels.takenAt = start
         archive.completeUntil = input.now - .seconds(300)
         archive.spool = SpooledLog(clusterID: id, position: position, completeUntil: input.now)
         input.observed.archive = archive
@@ -518,11 +519,16 @@ struct SentArchiveTests {
         var segment = SegmentSummary(directory: "/archive", name: "0.wal", clusterID: id, after: 0, last: position.index)
         segment.times = (input.now - .seconds(400))...input.now
         input.observed.archives.segments = [segment]
-        input.observed.snapshots?.snapshots[0].labels.takenAt = start
         input.observed.archive?.spool = nil
         let report = BackupAccount.report(input)
         #expect(report.window?.latest.seconds == input.now.seconds - 300)
         #expect(report.stretches.last?.latest == report.window?.latest)
+
+        // An archive that has not caught up since a restart adds nothing to what the status recorded.
+        input.observed.archive?.completeUntil = nil
+        #expect(BackupAccount.report(input).window?.latest == report.window?.earliest)
+        input.cluster.status.backup.recoveryWindow = RecoveryWindow(earliest: start, latest: input.now - .seconds(200))
+        #expect(BackupAccount.report(input).window?.latest.seconds == input.now.seconds - 200)
     }
 }
 

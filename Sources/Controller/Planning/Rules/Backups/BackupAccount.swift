@@ -166,26 +166,31 @@ package enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        guard ClusterPaths(builder.cluster).isMirrored else { return self.limitToStored(catalog, builder, &report) }
+        self.limitToComplete(catalog, builder, &report)
+        guard ClusterPaths(builder.cluster).isMirrored else { return }
         var ends = self.stored(builder).timelines.flatMap(\.windows)
-            .map { Timestamp(seconds: builder.completelyStored(until: $0.upperBound).seconds) }
+            .compactMap { builder.completelyStored(until: $0.upperBound) }.map { Timestamp(seconds: $0.seconds) }
         // While the bucket cannot be listed, what the status said of it last still holds.
         ends += builder.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
         guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
-        report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
+        report.stored = RecoveryWindow(
+            earliest: min(window.earliest, stored), latest: min((report.window ?? window).latest, stored))
         report.unsent = builder.unsentLog
     }
 
-    /// Ends the window where the store is known to have every write, as the status does. The last time mark can be later.
-    private static func limitToStored(_ catalog: BackupCatalog, _ builder: DecisionBuilder, _ report: inout BackupReport) {
+    /// Ends the window where the archive is known to have every write, as the status does. The last time mark can be later.
+    private static func limitToComplete(_ catalog: BackupCatalog, _ builder: DecisionBuilder, _ report: inout BackupReport) {
         guard let window = report.window else { return }
-        let complete = builder.completelyStored(until: window.latest)
+        // Earlier timelines are complete.
+        let start = catalog[builder.status.clusterID]?.windows.last?.lowerBound ?? window.latest
+        let complete = max(start, builder.completelyStored(until: window.latest, includesSpool: true) ?? start)
         guard complete < window.latest else { return }
         let snapshot = catalog.usableSnapshots.last?.labels.takenAt ?? window.earliest
         let end = max(Timestamp(seconds: complete.seconds), min(snapshot, window.latest), window.earliest)
         report.window?.latest = end
-        report.stretches = report.stretches.filter { $0.earliest <= end }.map { stretch in
-            let latest = min(stretch.latest, Timestamp(seconds: end.seconds))
+        report.gaps.removeAll { $0.earliest >= end }
+        report.stretches = report.stretches.filter { $0.earliest <= complete }.map { stretch in
+            let latest = min(stretch.latest, Timestamp(seconds: complete.seconds))
             return RestorableStretch(
                 earliest: stretch.earliest, latest: latest, command: self.command(builder.name, to: latest))
         }

@@ -71,7 +71,8 @@ extension BackupRules {
         // After an interruption nothing can be restored from the newest archive until a snapshot is taken.
         guard timeline.gaps.last(where: { $0.after >= range.last })?.cause != .notArchived else { return nil }
         let earliest = max(timeline.time(of: base), range.windows.last?.lowerBound ?? timeline.time(of: base))
-        let latest = self.completelyStored(until: lastMark)
+        let inSnapshot = min(earliest, base.labels.takenAt)
+        let latest = max(inSnapshot, self.completelyStored(until: lastMark) ?? inSnapshot)
         return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
     }
 }
@@ -155,8 +156,13 @@ extension RuleContext {
 
     /// Limits a time mark to when the store is known to have every committed write. A mark dates the entries before it, but
     /// later ones may have been committed by then too.
-    func completelyStored(until mark: Timestamp) -> Timestamp {
+    /// - Parameter includesSpool: Whether what only the controller's host has counts too.
+    /// - Returns: Nil if the archive has never caught up.
+    func completelyStored(until mark: Timestamp, includesSpool: Bool = false) -> Timestamp? {
         guard let archive = self.input.observed.archive, archive.clusterID == self.status.clusterID else { return mark }
-        return min(mark, archive.completeUntil ?? mark)
+        let spool = archive.spool.flatMap { includesSpool && $0.clusterID == archive.clusterID ? $0.completeUntil : nil }
+        // What the status recorded before a restart still holds, although the archiver no longer knows it.
+        let recorded = self.cluster.status.backup.recoveryWindow?.latest
+        return [archive.completeUntil, spool, recorded].compactMap(\.self).max().map { min(mark, $0) }
     }
 }
