@@ -106,7 +106,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Commands",
             "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControllerRuntime",
             "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator Member",
-            "MemberCore Operator Pages Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML",
+            "MemberCore Operator PKI Pages Planning Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML",
             "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
@@ -154,6 +154,9 @@ let tests: KeyValuePairs<String, [Module]> = [
             "RecoveryTests",
             "Backups Bolt Codecs Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport",
             "WALArchive WriteAheadLog YAML"),
+        Module(
+            "ExternalArchiveTests",
+            "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
         Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
     ],
     "Controller": [

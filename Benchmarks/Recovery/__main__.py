@@ -10,11 +10,12 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import external
 import scenarios
 from environment import BenchmarkError, Environment
 from meter import MB
 
-PARTS = ["aged", "small", "large"]
+PARTS = ["aged", "small", "large", "external"]
 MODES = ["plain", "encrypted"]
 SCRATCH_ALLOWANCE = 256 * MB
 
@@ -77,6 +78,12 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["Archiver CPU, aged store / fresh store"] = aged.archiver.cpu_seconds / small.archiver.cpu_seconds
     if small and (large := sizes.get("large")):
         rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
+    if "external" in parts:
+        with environment(options, "external", mode) as created:
+            watched = external.measure(created)
+        rows["External cluster, members' CPU with / without the controller"] = watched.cpu_ratio
+        rows["External cluster, highest lag, s"] = watched.lag_seconds
+        rows["External cluster, controller's heap, MB"] = watched.heap / MB
     return rows
 
 

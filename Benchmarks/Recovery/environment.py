@@ -110,12 +110,15 @@ class Environment:
             connection.request("GET", f"/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters/{CLUSTER}")
             return dict(json.load(connection.getresponse()))
 
-    def apply(self, **backup: object) -> None:
+    def backup_spec(self, **backup: object) -> dict[str, object]:
         backup["store"] = {"s3": {"bucket": "backups", "endpoint": self.bucket.url}}
         if self.recipient:
             backup["encryption"] = {"recipients": [self.recipient], "identityFile": f"{self.root}/key.txt"}
+        return backup
+
+    def apply(self, **backup: object) -> None:
         runtime = {"process": {"dataDirectory": str(self.members)}}
-        spec = {"replicas": 1, "storage": {"quota": "8Gi"}, "runtime": runtime, "backup": backup}
+        spec = {"replicas": 1, "storage": {"quota": "8Gi"}, "runtime": runtime, "backup": self.backup_spec(**backup)}
         manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
         self.run(self.program, "apply", "-f", "-", input=json.dumps(manifest))
         wait_for("the member", lambda: self.cluster()["status"]["readyReplicas"] == 1)

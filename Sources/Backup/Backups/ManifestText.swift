@@ -62,6 +62,7 @@ extension SnapshotManifest {
         if !self.labels.ancestorClusterIDs.isEmpty {
             object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
         }
+        if let id = self.labels.externalClusterID { object["externalClusterID"] = .string(id) }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
@@ -94,6 +95,7 @@ extension SnapshotManifest {
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
         self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
         self.labels.completedRestores = reader.object["completedRestores"]?.sequence?.compactMap(\.string) ?? []
+        self.labels.externalClusterID = reader.object["externalClusterID"]?.string
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

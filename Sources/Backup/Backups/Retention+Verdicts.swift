@@ -119,8 +119,10 @@ extension [SnapshotManifest] {
         let clusters = Dictionary(grouping: ordered.indices) { ordered[$0].labels.clusterID }
         for places in clusters.values {
             let cluster = places.map { ordered[$0] }.enumerated().sorted { left, right in
-                let (one, other) = (left.element.contents, right.element.contents)
-                return (one.raftIndex, one.revision, left.offset) < (other.raftIndex, other.revision, right.offset)
+                let (one, other) = (left.element, right.element)
+                return (one.lastEntry, one.contents.revision, left.offset) < (
+                    other.lastEntry, other.contents.revision, right.offset
+                )
             }
             for (place, snapshot) in zip(places, cluster) { ordered[place] = snapshot.element }
         }

@@ -102,6 +102,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     package var ancestorClusterIDs: [String] = []
     /// The fingerprints of the restore requests that the data has been through, oldest first.
     package var completedRestores: [String] = []
+    /// The etcd cluster ID of an external cluster. ``clusterID`` is then the ID of a timeline.
+    package var externalClusterID: String?
     /// The manifest's own `clusterUID`, if a mark overrides it.
     private var overriddenUID: String?
 
@@ -144,6 +146,11 @@ public struct SnapshotManifest: Sendable, Hashable {
     public var number: Int64
     /// Nil if the file is neither compressed nor encrypted.
     public var stored: StoredForm?
+
+    /// The entry of the WAL archive that the snapshot ends with. An external cluster's entries are numbered by revision.
+    package var lastEntry: UInt64 {
+        self.labels.externalClusterID == nil ? self.contents.raftIndex : UInt64(clamping: self.contents.reached)
+    }
 
     /// Bytes of the file in the store.
     public var storedBytes: Int64 { self.stored?.sizeBytes ?? self.sizeBytes }

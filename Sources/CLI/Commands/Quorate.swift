@@ -41,6 +41,7 @@ struct Quorate: AsyncParsableCommand {
             CommandGroup(
                 name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
             CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self, InstallAgent.self]),
+            CommandGroup(name: "Any running etcd cluster, without a controller", subcommands: [Diagnose.self]),
             CommandGroup(
                 name: "etcd's files, without a controller",
                 subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self, Rehearse.self]),

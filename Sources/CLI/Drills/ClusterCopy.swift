@@ -81,6 +81,17 @@ extension EtcdCluster {
         }
         copy.spec.auth?.rootPasswordFile = self.spec.auth?.rootPasswordFile.map(resolve)
         copy.spec.paused = false
+        if self.spec.external != nil {
+            copy.spec.external = nil
+            copy.spec.replicas = min(self.desiredReplicas, 9)
+            // If the data has users, the controller authenticates as root with its certificate.
+            copy.spec.tls = TLSSpec()
+            let size = self.status.members.map(\.dbSize).max() ?? 0
+            copy.spec.storage.quota = max(copy.spec.storage.quota, StorageSpec.leastQuota(forDatabaseOf: size))
+            notes.append(
+                "Quorate runs the copy with spec.engine. The drill tests the backups, not how \(self.metadata.name) is repaired."
+            )
+        }
         return (copy, notes)
     }
 

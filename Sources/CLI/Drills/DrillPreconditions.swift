@@ -53,6 +53,9 @@ extension EtcdDrillSpec {
 
     private func checkLive(on cluster: EtcdCluster) throws(DrillError) {
         let name = cluster.metadata.name
+        guard cluster.spec.external == nil else {
+            throw DrillError(.refused, "\(name) is an external cluster; without --live the drill runs on a copy")
+        }
         let risky = self.steps.enumerated().filter { position, step in
             !step.isSafeLive && !(step == .scaleDown && position > 0 && self.steps[position - 1] == .scaleUp)
         }

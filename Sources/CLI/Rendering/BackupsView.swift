@@ -118,6 +118,7 @@ package enum BackupsView {
             ["the newest snapshot", .init(newest)],
             ["another snapshot", .init("quorate restore \(cluster) --from SNAPSHOT")],
         ]
+        if report.isExternal { table.rows = [["the latest point in the store", .init(newest)]] }
         for stretch in report.stretches.reversed() {
             table.rows.append([.init("a point in time from \(stretch.earliest) to \(stretch.latest)"), .init(stretch.command)])
         }

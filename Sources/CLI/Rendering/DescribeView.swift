@@ -29,7 +29,7 @@ package struct DescribeView {
             ("Name", meta.name),
             ("Namespace", meta.namespace),
             ("Phase", self.style.paint(status.phase.rawValue, Columns.colour(of: status.phase.tone))),
-            ("Replicas", "\(status.readyReplicas) ready of \(spec.replicas)"),
+            ("Replicas", "\(status.readyReplicas) ready of \(self.cluster.desiredReplicas)"),
             ("Engine", cluster.engineDescription),
             ("Cluster ID", status.clusterID ?? "-"),
             ("Leader", status.leader ?? "-"),
@@ -38,6 +38,7 @@ package struct DescribeView {
             ("Created", self.moment(meta.creationTimestamp)),
             ("Deletion", spec.deletionPolicy.rawValue),
         ]
+        if let timeline = status.timelineID { fields.append(("Timeline", timeline)) }
         if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", self.moment(deleted))) }
         if let note = SpecFileNote(meta.annotations[SpecFileNote.annotation]) { fields.append(("File", self.file(note))) }
         if spec.paused { fields.append(("Paused", "yes: nothing is changed until  quorate resume \(meta.name)")) }
@@ -79,7 +80,7 @@ package struct DescribeView {
         ]
         if let member = operation.member { lines.append("  member \(member)") }
         if jobs.isEmpty, let progress = operation.details["progress"] { lines.append("  \(progress)") }
-        let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.spec.replicas)
+        let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.desiredReplicas)
         if ready < wanted { lines.append("  \(ready) of \(Human.count(wanted, "member")) ready (\(ready * 100 / wanted) %)") }
         return self.section("In progress", lines + jobs)
     }

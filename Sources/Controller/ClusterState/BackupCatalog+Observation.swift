@@ -7,7 +7,7 @@ extension BackupCatalog {
     /// - Parameter includesSpool: Whether to count entries that only the controller's host has, as a restore does.
     package init(_ observed: ObservedCluster, _ status: EtcdClusterStatus, includesSpool: Bool = false) {
         var segments = observed.archives.segments
-        if let archive = observed.archive, archive.clusterID == status.clusterID {
+        if let archive = observed.archive, archive.clusterID == status.currentTimeline {
             // With a bucket, the observation is of what the bucket has.
             let isInBucket = archive.spool != nil && observed.snapshots?.snapshots.last?.uri.hasPrefix("file:") != true
             func isOwn(_ segment: SegmentSummary) -> Bool {
@@ -23,7 +23,7 @@ extension BackupCatalog {
             let own = segments.filter(isOwn)
             segments += archive.summary(after: own).map { [$0] } ?? []
         }
-        if includesSpool, let spool = observed.archive?.spool, spool.clusterID == status.clusterID {
+        if includesSpool, let spool = observed.archive?.spool, spool.clusterID == status.currentTimeline {
             let own = segments.filter { $0.clusterID == spool.clusterID }
             // Before the bucket has told what it has, the spool begins with the snapshots.
             let after = own.map(\.last).max() ?? 0

@@ -7,9 +7,19 @@ package enum ClusterMode: Sendable, Hashable {
     case managed
     /// The cluster still has members that something else started, and its adoption can be withdrawn.
     case adopting
+    /// Something else runs the members. Only these actions are allowed.
+    case external(allowed: Set<ActionID.Kind>)
 
-    package init(_ status: EtcdClusterStatus) {
-        self = status.activeAdoption == nil ? .managed : .adopting
+    package init(_ spec: EtcdClusterSpec, _ status: EtcdClusterStatus) {
+        guard let external = spec.external else {
+            self = status.activeAdoption == nil ? .managed : .adopting
+            return
+        }
+        var allowed: Set<ActionID.Kind> = [.takeSnapshot, .proveSnapshot, .removeSnapshots, .forget]
+        if spec.maintenance.compaction != nil { allowed.insert(.compact) }
+        if spec.maintenance.defragmentation != nil { allowed.formUnion([.moveLeader, .defragment]) }
+        if external.clearNoSpace { allowed.formUnion([.compact, .moveLeader, .defragment, .disarmNoSpace]) }
+        self = .external(allowed: allowed)
     }
 
     /// Throws if the mode forbids the action. During an adoption, those are the changes that a withdrawal would not undo.
@@ -19,7 +29,9 @@ package enum ClusterMode: Sendable, Hashable {
             (.adopting, .enableDowngrade), (.adopting, .cancelDowngrade):
             throw ActionError(
                 action: action.description, reason: "NotAllowed", message: "not allowed while the cluster is being adopted")
-        case (.managed, _), (.adopting, _): return
+        case (.external(let allowed), let kind) where !allowed.contains(kind):
+            throw ActionError(action: action.description, reason: "NotAllowed", message: "not allowed on an external cluster")
+        case (.managed, _), (.adopting, _), (.external, _): return
         }
     }
 }

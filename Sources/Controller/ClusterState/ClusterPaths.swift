@@ -17,6 +17,10 @@ public struct ClusterPaths: Sendable, Hashable {
     package let comparesKeys: Bool
     /// The cluster that is adopted or was, with absolute paths: its users and its authority stay.
     public let adopted: AdoptSpec?
+    /// `spec.external`, with absolute paths.
+    package let external: ExternalSpec?
+    /// See ``EtcdClusterStatus/currentTimeline``.
+    package let timelineID: String?
     /// How new backups are stored.
     package let encoding: Encoding
     /// Where the identities that decrypt backups are; nil if the spec names none.
@@ -49,7 +53,13 @@ public struct ClusterPaths: Sendable, Hashable {
         self.adopted = cluster.adoptedSource.map { AdoptSpec($0, base: base) }
         let own = cluster.metadata.annotations[directoryNameAnnotation] ?? name
         let spec = cluster.spec
-        self.comparesKeys = spec.backup?.verification?.level == .restore
+        self.external = spec.external.map { external in
+            ExternalSpec.fileFields.reduce(into: external) { result, field in
+                result[keyPath: field.value] = external[keyPath: field.value].map { absolutePath($0, from: base) }
+            }
+        }
+        self.timelineID = cluster.status.currentTimeline
+        self.comparesKeys = spec.backup?.verification?.level == .restore || spec.external != nil
         self.cluster = RuntimeConfiguration(
             name: name, dataDirectory: absolutePath(spec.runtime.process.dataDirectory ?? "./data/\(own)", from: base),
             host: spec.runtime.process.host,

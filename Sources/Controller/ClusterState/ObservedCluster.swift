@@ -32,6 +32,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var root: RootObservation?
     /// The cluster that `spec.bootstrap.adopt` names; nil where the spec names none.
     public var adopted: AdoptedObservation?
+    /// Nil unless the spec has `external`.
+    package var external: ExternalObservation?
     /// Members of etcd that run where this cluster's would, and are in nobody's care; looked for where the spec adopts a
     /// cluster in place.
     public var found: [FoundProcess] = []

@@ -20,12 +20,12 @@ package struct SnapshotLineage: Sendable {
     package init(_ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ listing: SnapshotListing?) {
         let snapshots = listing?.snapshots ?? []
         let source = status.lastRestore?.sourceClusterID ?? ""
-        var links = Links(uids: [cluster.metadata.uid], clusterIDs: [status.clusterID ?? "", source])
+        var links = Links(uids: [cluster.metadata.uid], clusterIDs: [status.currentTimeline ?? "", source])
         links.connect(snapshots)
         self.own = snapshots.filter { links.contains($0) }
         let ids = Set(self.own.map(\.labels.clusterID) + [source])
-        self.ancestorClusterIDs = ids.subtracting(["", status.clusterID ?? ""]).sorted()
-        guard let backup = cluster.spec.backup, status.clusterID != nil else {
+        self.ancestorClusterIDs = ids.subtracting(["", status.currentTimeline ?? ""]).sorted()
+        guard let backup = cluster.spec.backup, status.currentTimeline != nil else {
             self.predecessors = []
             return
         }

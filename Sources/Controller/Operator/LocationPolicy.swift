@@ -69,6 +69,7 @@ public struct LocationPolicy: Sendable {
         }
         add("spec.bootstrap.adopt.client.keyFile", places.adopted?.client?.keyFile)
         add("spec.bootstrap.adopt.authority.keyFile", places.adopted?.authority?.keyFile)
+        for (field, path) in ExternalSpec.fileFields { add("spec.external.\(field)", places.external?[keyPath: path]) }
         return all.map { ($0.0, Self.canonical($0.1)) }
     }
 

@@ -424,7 +424,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
         return try secret.text(file.key)
     }
 
-    private func text(_ path: String) throws(ActionError) -> String {
+    func text(_ path: String) throws(ActionError) -> String {
         String(decoding: try self.bytes(of: path), as: UTF8.self)
     }
 

@@ -45,7 +45,7 @@ package struct NamedSecret: Sendable {
         let names = permitted.filter { isLabel($0, isLowercase: true) } + [cluster]
         throw ActionError(
             action: "Secret", reason: "NotPermitted",
-            message: "\(self.place) does not permit \(cluster) to adopt an etcd with it. To permit it, someone who may "
+            message: "\(self.place) does not permit \(cluster) to connect to an etcd with it. To permit it, someone who may "
                 + "write the Secret runs:  kubectl -n \(self.namespace) annotate --overwrite secret \(self.name) "
                 + "\(Self.permission)=\(names.joined(separator: ","))")
     }

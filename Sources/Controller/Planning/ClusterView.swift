@@ -39,21 +39,27 @@ struct MemberView: Hashable {
     var isAdopted = false
     /// What such a member answered; nil where it was not asked.
     var adopted: AdoptedMember?
+    /// For a member of an external cluster: the client URL that was called, or an empty string if it has none.
+    var externalEndpoint: String?
 
     var isRunning: Bool { self.process?.pid != nil }
     /// Its machine does not answer: nothing can be done there, and nothing follows from what is not seen.
     var isUnreachable: Bool { self.process?.isUnreachable ?? false }
-    var endpoint: String? { self.process?.place.clientURL ?? self.adopted.flatMap { $0.endpoint.isEmpty ? nil : $0.endpoint } }
+    /// Whether something else runs it.
+    var isUnmanaged: Bool { self.isAdopted || self.externalEndpoint != nil }
+    var endpoint: String? {
+        self.process?.place.clientURL ?? (self.adopted?.endpoint ?? self.externalEndpoint).flatMap { $0.isEmpty ? nil : $0 }
+    }
     var isLearner: Bool { self.entry?.isLearner ?? (self.response?.isLearner ?? (self.previous?.state == .learner)) }
     /// It answers and follows a leader.
-    var isHealthy: Bool { (self.isRunning || self.isAdopted) && ((self.response?.leader ?? 0) != 0 || self.reachesQuorum) }
+    var isHealthy: Bool { (self.isRunning || self.isUnmanaged) && ((self.response?.leader ?? 0) != 0 || self.reachesQuorum) }
     /// It follows a leader, or refuses to say.
     var mayFollow: Bool { self.refusal != nil || (self.response?.leader ?? 0) != 0 }
     /// It was to go when it was last seen, and no list says otherwise: a member of the cluster that a restore replaced, say.
     var isFormer: Bool { self.entry == nil && self.previous?.state == .removing }
     /// Its data is gone, and a restart does not bring it back.
     var isLost: Bool {
-        guard let process = self.process else { return !self.isAdopted }
+        guard let process = self.process else { return !self.isUnmanaged }
         return process.data == .lost
     }
 
@@ -75,9 +81,31 @@ struct ClusterView {
     var leader: String?
     /// Places on machines that do not answer, of members that are none any more. They are cleared once the machine is back.
     private(set) var abandoned: [String] = []
+    /// For an external cluster, whether a linearizable read succeeded. The controller may reach only one of its members.
+    private var hasProvenQuorum: Bool?
 
-    init(_ given: DecisionInput) {
-        let input = given.withAdopted
+    init(_ input: DecisionInput) {
+        if input.cluster.spec.external == nil { self.init(managed: input.withAdopted) } else { self.init(external: input) }
+    }
+
+    private init(external input: DecisionInput) {
+        let (observed, previous) = (input.observed, input.cluster.status.members)
+        // The probes are those of the member list, in its order. Without a list, they are those of the last status.
+        let members = observed.probes.enumerated().map { place, probe in
+            MemberView(
+                name: probe.name, entry: observed.membership?.members.dropFirst(place).first, response: probe.status,
+                refusal: probe.refusal, previous: previous.first { $0.name == probe.name },
+                externalEndpoint: probe.endpoint ?? "")
+        }
+        self.members = members.sorted { $0.name.naturallyPrecedes($1.name) }
+        self.membershipKnown = observed.membership != nil
+        self.clusterID = observed.membership?.clusterID
+        self.hasProvenQuorum = observed.external?.revision != nil && observed.membership != nil
+        let leaderID = members.compactMap(\.response).filter { $0.leader != 0 }.max { $0.raftTerm < $1.raftTerm }?.leader
+        self.leader = members.first { $0.id != nil && $0.id == leaderID }?.name
+    }
+
+    private init(managed input: DecisionInput) {
         let observed = input.observed
         let previous = input.cluster.status.members
         var members: [MemberView] = []
@@ -171,6 +199,7 @@ struct ClusterView {
 
     /// The leader answers, gave its member list, and a majority of voters follows it.
     var isQuorate: Bool {
+        if let hasProvenQuorum { return hasProvenQuorum }
         guard self.membershipKnown, let leader = self.leader.flatMap({ self[$0] }), let leaderID = leader.response?.leader
         else {
             return false

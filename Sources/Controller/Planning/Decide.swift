@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Resources
 
 /// Decides the next step for one cluster. Pure: the same input gives the same decision, in `quorate run`, in
 /// `quorate plan`, and in a simulation.
@@ -18,7 +19,7 @@ public func decide(_ input: DecisionInput) -> Decision {
 }
 
 extension DecisionBuilder {
-    fileprivate var rules: RuleSet { .of(ClusterMode(self.status)) }
+    fileprivate var rules: RuleSet { .of(ClusterMode(self.spec, self.status)) }
 
     /// Updates each area's state from the observation and from finished jobs, before any rule chooses an action.
     fileprivate mutating func recordObservations() {
@@ -42,7 +43,7 @@ extension DecisionBuilder {
             $0.reportStoreOwnership()
         }
         self.restore { $0.refuseForeignBackups() }
-        self.membership { $0.followRestartRequest() }
+        if self.spec.external == nil { self.membership { $0.followRestartRequest() } }
     }
 
     fileprivate mutating func firstResult(of rules: [Rule]) -> RuleResult? {

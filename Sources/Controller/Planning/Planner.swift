@@ -37,6 +37,16 @@ public enum Planner {
             }
             idle = 0
             let before = ClusterView(input).tolerance
+            guard start.cluster.spec.external == nil else {
+                let tolerance = max(before, -1)
+                steps = [
+                    PlanStep(
+                        action: action.description, why: decision.why, risk: action.risk, toleranceBefore: tolerance,
+                        toleranceAfter: tolerance)
+                ]
+                incomplete = "only the next step of an external cluster is planned"
+                break
+            }
             do throws(ActionError) {
                 input.memory.record(try model.perform(action, now: input.now), of: action, at: input.now)
             } catch {

@@ -27,6 +27,7 @@ struct RuleSet: Sendable {
         switch mode {
         case .managed: .managed
         case .adopting: .adopting
+        case .external: .external
         }
     }
 
@@ -73,6 +74,24 @@ struct RuleSet: Sendable {
         maintenance: snapshots + cleanup + [
             // The last old member may be kept for its clients for a long time.
             Rule { builder in builder.membership { $0.isWaitingForClients } ? builder.maintenance { $0.compact() } : nil }
+        ])
+
+    /// No rule here changes membership or writes a key. Each kind of maintenance needs its field in the spec.
+    private static let external = RuleSet(
+        availability: [
+            .membership { $0.forgetExternal() },
+            // A paused cluster is still archived, so its timeline must stay correct.
+            .membership { $0.followTimeline() },
+            .membership { $0.pause() },
+            .membership { $0.waitForExternalQuorum() },
+        ],
+        changes: [
+            .backups { $0.takeFirstSnapshot() },
+            .maintenance { $0.handleExternalSpaceAlarm() },
+        ],
+        maintenance: snapshots + [
+            .maintenance { $0.compactExternal() },
+            .maintenance { $0.defragment() },
         ])
 
     /// Creates, starts, restores and deletes members.

@@ -24,6 +24,8 @@ public struct BackupReport: Sendable, Hashable {
     public var nextRun: Timestamp?
     /// The command that shows what a restore of the newest snapshot would do; nil where there is none to restore.
     public var newestCommand: String?
+    /// Whether the cluster is external, so that the commands restore into a file.
+    package var isExternal = false
     /// What a reader must know besides: a sentence each.
     public var notes: [String] = []
 

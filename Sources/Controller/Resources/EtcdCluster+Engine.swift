@@ -76,6 +76,9 @@ extension Engine {
 extension EtcdCluster {
     /// `Native 3.5`, and while members run another engine how many run this one: `Native 3.5 (1 of 3)`.
     public var engineDescription: String {
+        if self.spec.external != nil {
+            return (["External"] + Set(self.status.members.map(\.version)).subtracting([""]).sorted()).joined(separator: " ")
+        }
         let engine = self.spec.engine
         let words = "\(engine.kind.rawValue) \(engine.version)"
         let known = self.status.members.filter { !$0.engine.isEmpty && !$0.version.isEmpty }

@@ -32,6 +32,8 @@ public struct EtcdClusterSpec: Sendable, Hashable {
     public var maintenance = MaintenanceSpec()
     public var recovery = RecoverySpec()
     public var bootstrap: BootstrapSpec?
+    /// Nil if the controller runs the members.
+    package var external: ExternalSpec?
     public var paused = false
     public var deletionPolicy: DeletionPolicy = .retain
 

@@ -7,6 +7,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var phase: ClusterPhase = .pending
     /// Hexadecimal; set once members agreed on it, and from then on no member is ever started as a new cluster.
     public var clusterID: String?
+    /// Hexadecimal. Only an external cluster has one, because its owner can restore it without changing its cluster ID.
+    package var timelineID: String?
     /// The `--initial-cluster-token` of this incarnation.
     public var token: String?
     /// The leader's name.

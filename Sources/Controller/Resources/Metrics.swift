@@ -132,7 +132,7 @@ extension EtcdCluster {
         MetricRow(.isQuorate) { cluster in
             [cluster.sample(cluster.status.conditions.contains { $0.type == "Quorate" && $0.status == .true } ? 1 : 0)]
         },
-        MetricRow(.desiredMembers) { [$0.sample(Double($0.spec.replicas))] },
+        MetricRow(.desiredMembers) { [$0.sample(Double($0.desiredReplicas))] },
         MetricRow(.members) { cluster in
             MemberState.allCases.map { state in
                 cluster.sample(Double(cluster.status.members.count { $0.state == state }), state.rawValue)

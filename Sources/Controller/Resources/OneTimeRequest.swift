@@ -113,7 +113,7 @@ extension EtcdRestore: OneTimeRequest {
     }
 
     /// A word as a shell takes it.
-    private static func quoted(_ word: String) -> String {
+    package static func quoted(_ word: String) -> String {
         let plain = word.utf8.allSatisfy { byte in
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

@@ -45,9 +45,10 @@ extension EtcdCluster {
         if self.metadata.deletionTimestamp == nil {
             for (index, alarm) in Alarm.all.enumerated() {
                 guard let condition = self.latest(alarm.type), alarm.rings(for: self, condition) else { continue }
+                let remedy = self.externalRemedy(for: condition) ?? alarm.remedy(self.metadata.name, condition)
                 troubles.append(
                     Trouble(
-                        what: alarm.what, message: condition.message, remedy: alarm.remedy(self.metadata.name, condition),
+                        what: alarm.what, message: condition.message, remedy: remedy,
                         urgency: index + 1, isGrave: index < Alarm.grave.count, begins: alarm.begins(self, condition)))
             }
         }
@@ -65,6 +66,20 @@ extension EtcdCluster {
         return troubles.filter { $0.message.isEmpty || said.insert($0.message).inserted }
     }
 
+    /// Replaces the remedies that assume that the controller runs the members.
+    private func externalRemedy(for condition: Condition) -> String? {
+        guard self.spec.external != nil else { return nil }
+        switch (condition.type, condition.reason) {
+        case ("ClusterIDMismatch", _): return ""
+        case (_, "QuorumLost"): return "If a majority is lost for good, restore a backup: quorate restore-files --help"
+        case (_, "Unreachable"): return "Check the endpoints and the credentials, and that etcd is running."
+        case (_, "UnhealthyMembers"): return "Check the member's host and etcd's log. If it has another URL, add that endpoint."
+        case ("AlarmsActive", _) where !self.status.hasAlarm(.corrupt):
+            return "Writes are refused. Compact, defragment one member at a time, and run: etcdctl alarm disarm"
+        default: return nil
+        }
+    }
+
     /// A condition of the status. What the note on the spec file says is newer than what the controller made of it.
     private func latest(_ type: String) -> Condition? {
         let condition = self.status.conditions.first { $0.type == type }
@@ -79,7 +94,7 @@ extension EtcdCluster {
         }
     }
 
-    fileprivate var isNew: Bool { self.status.phase == .pending || self.status.phase == .creating }
+    fileprivate var isNew: Bool { self.spec.external == nil && [.pending, .creating].contains(self.status.phase) }
     fileprivate var isChanging: Bool { self.status.operation != nil || self.isNew }
     fileprivate var isRestoring: Bool { self.status.operation?.type == .restore }
 

@@ -191,7 +191,7 @@ struct ClusterModeTests {
     @Test("The executor rejects an action that the cluster's mode forbids")
     func executor() async throws {
         var play = AdoptionTests.play(3)
-        #expect(play.run { ClusterMode($0.status) == .adopting })
+        #expect(play.run { ClusterMode($0.cluster.spec, $0.status) == .adopting })
         let (site, cluster) = (try await Site(mark: nil), play.cluster)
         let error = await #expect(throws: ActionError.self) {
             try await site.executor.perform(.enableAuthentication(via: []), on: cluster)

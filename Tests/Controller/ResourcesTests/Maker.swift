@@ -264,6 +264,22 @@ struct Maker {
         }
         spec.paused = self.pick([true, false])
         spec.deletionPolicy = self.pick(DeletionPolicy.allCases)
+        return self.pick([true, true, true, false]) ? spec : self.externalSpec(backup: spec.backup)
+    }
+
+    private mutating func externalSpec(backup: BackupSpec?) -> EtcdClusterSpec {
+        var (spec, external) = (EtcdClusterSpec(), ExternalSpec())
+        external.endpoints = ["https://10.0.0.5:2379"]
+        external.clusterID = self.maybe { _ in "cdf818194e3a8c32" }
+        external.user = self.label()
+        external.clearNoSpace = self.pick([true, false])
+        if self.pick([true, false]) {
+            for field in ExternalSpec.fileFields { external[keyPath: field.value] = self.path() }
+        } else {
+            external.clientSecret = SecretNameSpec(name: self.label())
+            external.passwordSecret = SecretKeySpec(name: self.label())
+        }
+        (spec.external, spec.backup) = (external, backup)
         return spec
     }
 
@@ -340,6 +356,7 @@ struct Maker {
         status.observedGeneration = self.int()
         status.phase = self.pick(ClusterPhase.allCases)
         status.clusterID = self.maybe { $0.text() }
+        status.timelineID = self.maybe { $0.text() }
         status.token = self.maybe { $0.text() }
         status.leader = self.maybe { $0.text() }
         status.readyReplicas = self.int()

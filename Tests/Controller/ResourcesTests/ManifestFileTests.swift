@@ -66,6 +66,7 @@ import YAML
         ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]),
         ("restore-into-new", ["orders-copy"]), ("s3", ["payments"]), ("kubernetes", ["orders"]),
         ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["carts"]),
+        ("external", ["control-plane"]), ("external-on-kubernetes", ["control-plane"]),
     ])
     func examplesAreRead(name: String, clusters: [String]) throws {
         let reading = Manifest.read(try Repository.read("examples/\(name).yaml"), file: "\(name).yaml")
@@ -81,7 +82,9 @@ import YAML
             "kubernetes": ["spec.runtime.kubernetes.", "spec.auth.rootPasswordSecret.", "spec.tls.", "spec.backup."],
             "adopt": ["spec.bootstrap.adopt."], "adopt-on-kubernetes": ["spec.bootstrap.adopt."],
         ]
-        let files = ["fullest", "s3", "machines", "kubernetes", "adopt", "adopt-on-kubernetes"]
+        let files = [
+            "fullest", "s3", "machines", "kubernetes", "adopt", "adopt-on-kubernetes", "external", "external-on-kubernetes",
+        ]
         let shown = try files.reduce(into: Set<String>()) { shown, name in
             let root = try #require(Node.read(yaml: try Repository.read("examples/\(name).yaml")).first?.root)
             let paths = Schema.paths(in: root["spec"], at: "spec")
@@ -100,7 +103,10 @@ import YAML
         let ofPods = all.filter { field in parts.contains { field.hasPrefix($0) } }
         // Refused there: an authority needs no other.
         let refused = ["spec.bootstrap.adopt.authority.caFile"]
-        let missing = all.subtracting(shown).subtracting(targets).subtracting(ofPods).subtracting(refused)
+        // In comments, so that the examples for external clusters can be applied as they are.
+        let optional = ["user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "clearNoSpace"]
+            .map { "spec.external.\($0)" }
+        let missing = all.subtracting(shown).subtracting(targets).subtracting(ofPods).subtracting(refused + optional)
         #expect(missing.isEmpty, "\(missing.sorted())")
     }
 

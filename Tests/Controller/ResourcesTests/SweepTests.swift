@@ -73,6 +73,9 @@ import YAML
         if field.hasPrefix("spec.bootstrap.adopt."), field != "spec.bootstrap.adopt.endpoints" {
             text += "      endpoints: [http://10.0.0.5:2379]\n"
         }
+        if field.hasPrefix("spec.external."), field != "spec.external.endpoints" {
+            text += "    endpoints: [http://10.0.0.5:2379]\n"
+        }
         if field.hasPrefix("spec.runtime.hosts") { text += "  tls: {}\n" }
         return text
     }
@@ -110,7 +113,8 @@ import YAML
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints", "spec.bootstrap.mode",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
-                "spec.backup.store.s3.caSecret",
+                "spec.backup.store.s3.caSecret", "spec.external", "spec.external.endpoints", "spec.external.clientSecret",
+                "spec.external.passwordSecret",
                 "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",

@@ -183,7 +183,7 @@ extension EtcdCluster {
         let status = self.status
         return self.spec.replicas == replicas && status.observedGeneration == self.metadata.generation
             && status.phase == .running && status.operation == nil && status.members.count == replicas
-            && status.members.allSatisfy { $0.state == .ready && $0.pid != nil }
+            && status.members.allSatisfy { $0.state == .ready && ($0.pid != nil || self.spec.external != nil) }
     }
 
     var endpoints: [String] { self.status.members.map(\.endpoint).filter { !$0.isEmpty } }

@@ -1638,6 +1638,70 @@ spec:
                         default: false
                     description: A running etcd cluster to adopt, by replacing its members one at a time without downtime.
                 description: "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt."
+              external:
+                type: object
+                required:
+                - endpoints
+                properties:
+                  endpoints:
+                    type: array
+                    items:
+                      type: string
+                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
+                    description: Client URLs of its members. One is enough to find the others.
+                  clusterID:
+                    type: string
+                    pattern: "^[0-9a-f]{1,16}$"
+                    description: "The cluster's ID, in hexadecimal. If omitted, it is pinned at first contact. Set it to accept a new one."
+                  caFile:
+                    type: string
+                    minLength: 1
+                    description: "The CA of the members' server certificates, in PEM."
+                  certFile:
+                    type: string
+                    minLength: 1
+                    description: The client certificate, in PEM.
+                  keyFile:
+                    type: string
+                    minLength: 1
+                    description: "The client certificate's unencrypted key, in PEM."
+                  clientSecret:
+                    type: object
+                    required:
+                    - name
+                    properties:
+                      name:
+                        type: string
+                        pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                        maxLength: 253
+                        description: "The name of a Secret in the cluster's namespace."
+                    description: "On Kubernetes, instead of the three files: a Secret with tls.crt, tls.key and ca.crt."
+                  user:
+                    type: string
+                    description: The user that the password belongs to. It needs the root role.
+                    default: root
+                  passwordFile:
+                    type: string
+                    minLength: 1
+                    description: "A file with the user's password."
+                  passwordSecret:
+                    type: object
+                    required:
+                    - name
+                    properties:
+                      name:
+                        type: string
+                        description: The name of the Secret.
+                      key:
+                        type: string
+                        description: The key in the Secret that holds the password.
+                        default: password
+                    description: "On Kubernetes, instead of passwordFile: a Secret with the password."
+                  clearNoSpace:
+                    type: boolean
+                    description: After a NOSPACE alarm, compact all history, defragment every member and clear the alarm.
+                    default: false
+                description: A cluster that something else runs, which is backed up and monitored through its client API.
               paused:
                 type: boolean
                 description: While true, the controller observes the cluster and changes nothing.
@@ -1664,6 +1728,9 @@ spec:
               clusterID:
                 type: string
                 description: The etcd cluster ID, in hexadecimal.
+              timelineID:
+                type: string
+                description: For an external cluster, the ID that its new backups are stored under.
               token:
                 type: string
                 description: The current initial cluster token.
@@ -2370,6 +2437,8 @@ spec:
           message: "metadata.name must begin with a letter, and have at most 56 lower-case letters, digits and -: services are named after it"
         - rule: "has(self.spec.runtime.kubernetes) || !has(oldSelf.spec.runtime.kubernetes) || !has(oldSelf.status) || !has(oldSelf.status.token)"
           message: "spec.runtime cannot be changed once the cluster has members: create another cluster from a snapshot"
+        - rule: has(self.spec.external) == has(oldSelf.spec.external)
+          message: spec.external cannot be added or removed
         - rule: "!has(oldSelf.status) || !has(oldSelf.status.token) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.kubernetes.storage) && has(self.spec.runtime.kubernetes.storage.size) && type(self.spec.runtime.kubernetes.storage.size) == string && self.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || !(has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.kubernetes.storage) && has(oldSelf.spec.runtime.kubernetes.storage.size) && type(oldSelf.spec.runtime.kubernetes.storage.size) == string && oldSelf.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || int(self.spec.runtime.kubernetes.storage.size.substring(0, size(self.spec.runtime.kubernetes.storage.size) - 2)) >= int(oldSelf.spec.runtime.kubernetes.storage.size.substring(0, size(oldSelf.spec.runtime.kubernetes.storage.size) - 2))"
           message: "spec.runtime.kubernetes.storage.size cannot be reduced: PVCs can only grow"
         - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports))"

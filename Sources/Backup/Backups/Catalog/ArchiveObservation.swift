@@ -38,6 +38,7 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var spool: SpooledLog?
     /// What was archived, and is gone.
     public var loss: LostLog?
+    package var timelineEnd: TimelineEnd?
 
     public init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
         self.base = base
@@ -71,5 +72,17 @@ public struct SpooledLog: Sendable, Hashable {
         self.clusterID = clusterID
         self.position = position
         self.completeUntil = completeUntil
+    }
+}
+
+/// Why an external cluster's next revisions cannot be appended to a timeline. They need a new one, with its own snapshot.
+package struct TimelineEnd: Error, Hashable {
+    package var timelineID: UInt64
+    /// A sentence without its full stop.
+    package var message: String
+
+    package init(_ timelineID: UInt64, _ message: String) {
+        self.timelineID = timelineID
+        self.message = message
     }
 }

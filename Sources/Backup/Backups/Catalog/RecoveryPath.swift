@@ -24,7 +24,15 @@ public struct RecoveryPath: Sendable, Hashable {
     }
 
     /// The last entry of its files.
-    public var lastEntry: UInt64 { max(self.snapshot?.contents.raftIndex ?? 0, self.segments.last?.last ?? 0) }
+    public var lastEntry: UInt64 { max(self.snapshot?.lastEntry ?? 0, self.segments.last?.last ?? 0) }
+
+    /// An external cluster may have been written to between two timelines. A managed one is down from a restore on.
+    fileprivate var gapBeforeNextTimeline: Timeline.Gap? {
+        guard self.snapshot?.labels.externalClusterID != nil else { return nil }
+        return Timeline.Gap(
+            cause: .notArchived, after: self.lastEntry,
+            message: "the backups have a gap between revision \(self.lastEntry) and the first snapshot of the next timeline")
+    }
 }
 
 extension BackupCatalog {
@@ -43,9 +51,18 @@ extension BackupCatalog {
             guard newestFirst.contains(where: { $0.startTime != nil }) else {
                 return newestFirst.lazy.compactMap { $0.path(toTime: time) }.first.map { [$0] } ?? []
             }
-            let timeline = newestFirst.first { $0.startTime.map { $0 <= time } ?? false }
-            return timeline?.path(toTime: time).map { [$0] } ?? []
-        case .beforeDelete: return newestFirst.lazy.map(\.pathsFromEachBase).first { !$0.isEmpty } ?? []
+            guard let place = newestFirst.firstIndex(where: { $0.startTime.map { $0 <= time } ?? false }),
+                var path = newestFirst[place].path(toTime: time)
+            else { return [] }
+            if place > 0, newestFirst[place].windows.last.map({ $0.upperBound < time }) == true, path.snapshotTime != time {
+                path.gap = path.gap ?? path.gapBeforeNextTimeline
+            }
+            return [path]
+        case .beforeDelete:
+            let candidates = newestFirst.lazy.map(\.pathsFromEachBase).filter { !$0.isEmpty }
+            // An external cluster's history continues across a gap, so the deletion may be in an earlier timeline.
+            let isExternal = candidates.first?.first?.snapshot?.labels.externalClusterID != nil
+            return isExternal ? Array(candidates.joined()) : candidates.first ?? []
         }
     }
 
@@ -54,6 +71,7 @@ extension BackupCatalog {
         guard let place = newestFirst.firstIndex(where: { !$0.snapshots.isEmpty || $0.ranges.first?.isFromStart == true })
         else { return nil }
         var path = newestFirst[place].path(from: newestFirst[place].snapshots.last)
+        if newestFirst[..<place].contains(where: { !$0.ranges.isEmpty }) { path.gap = path.gap ?? path.gapBeforeNextTimeline }
         for newer in newestFirst[..<place].reversed() {
             guard let snapshot = newer.damagedSnapshots.last else { continue }
             path.gap = newer.gap(of: snapshot, after: path.lastEntry)
@@ -68,7 +86,7 @@ extension Timeline {
     public var pathsFromEachBase: [RecoveryPath] {
         let fromStart = self.ranges.first?.isFromStart == true ? [self.path(from: nil)] : []
         var entries: Set<UInt64> = []
-        let bases = self.snapshots.reversed().filter { entries.insert($0.contents.raftIndex).inserted }
+        let bases = self.snapshots.reversed().filter { entries.insert($0.lastEntry).inserted }
         return bases.map { self.path(from: $0) } + fromStart
     }
 
@@ -77,9 +95,9 @@ extension Timeline {
         var path = RecoveryPath(clusterID: self.clusterID)
         path.snapshot = snapshot
         path.snapshotTime = snapshot.map(self.time)
-        let index = snapshot?.contents.raftIndex ?? 0
+        let index = snapshot?.lastEntry ?? 0
         let range = self.range(continuing: index)
-        let next = range?.snapshots.first { $0.contents.raftIndex > index }?.contents.raftIndex
+        let next = range?.snapshots.first { $0.lastEntry > index }?.lastEntry
         // The segment with the snapshot's last entry is included: it has the time mark of that entry.
         let segments = range?.segments ?? []
         // The segments of a range are in the order of both their first and their last entries.
@@ -113,7 +131,7 @@ extension Timeline {
 
     fileprivate func path(toTime time: Timestamp) -> RecoveryPath? {
         let base = self.snapshots.last { self.time(of: $0) <= time }
-        let range = self.range(continuing: base?.contents.raftIndex ?? 0)
+        let range = self.range(continuing: base?.lastEntry ?? 0)
         let windows = range?.windows ?? []
         guard base != nil || range?.isFromStart == true && windows.contains(where: { $0.lowerBound <= time }) else {
             return nil
@@ -127,7 +145,7 @@ extension Timeline {
                 message: "the timestamps of \(lost.path) are damaged or missing, so its entries can be restored only by "
                     + "revision")
         } else if path.gap?.cause == .damagedSnapshot {
-            let skipped = self.damagedSnapshots.last { $0.contents.raftIndex > path.lastEntry && self.time(of: $0) <= time }
+            let skipped = self.damagedSnapshots.last { $0.lastEntry > path.lastEntry && self.time(of: $0) <= time }
             path.gap = skipped.map { self.gap(of: $0, after: path.lastEntry) }
         }
         return path

@@ -1,6 +1,7 @@
 public import Platform
 
 /// The backups of one etcd cluster id. Every restore creates a new id, and so begins a new timeline.
+/// The timelines of an external cluster have IDs that the controller chooses.
 public struct Timeline: Sendable, Hashable {
     /// Entries of the WAL archive that follow each other without a gap.
     public struct WALRange: Sendable, Hashable {
@@ -53,7 +54,7 @@ public struct Timeline: Sendable, Hashable {
 
     init(_ clusterID: String, _ snapshots: [SnapshotManifest], _ segments: [SegmentSummary], damaged: [String: String]) {
         let ordered = snapshots.enumerated()
-            .sorted { ($0.element.contents.raftIndex, $0.offset) < ($1.element.contents.raftIndex, $1.offset) }.map(\.element)
+            .sorted { ($0.element.lastEntry, $0.offset) < ($1.element.lastEntry, $1.offset) }.map(\.element)
         self.clusterID = clusterID
         self.snapshots = ordered.filter { damaged[$0.name] == nil }
         self.damagedSnapshots = ordered.filter { damaged[$0.name] != nil }
@@ -72,14 +73,14 @@ public struct Timeline: Sendable, Hashable {
     /// The last entry that any file holds or is known to have held.
     public var lastKnownEntry: UInt64 {
         let archived = self.segments.map { max($0.last, $0.damage?.lostThrough ?? 0) }
-        return (archived + (self.snapshots + self.damagedSnapshots).map(\.contents.raftIndex)).max() ?? 0
+        return (archived + (self.snapshots + self.damagedSnapshots).map(\.lastEntry)).max() ?? 0
     }
 
     /// An upper bound of the revisions in its backups: each entry makes at most one.
     public var highestRevision: Int64 {
-        let newest = (self.snapshots + self.damagedSnapshots).map(\.contents).max { $0.raftIndex < $1.raftIndex }
-        let entries = Int64(clamping: self.lastKnownEntry - (newest?.raftIndex ?? 0))
-        let (sum, overflow) = (newest?.reached ?? 1).addingReportingOverflow(entries)
+        let newest = (self.snapshots + self.damagedSnapshots).max { $0.lastEntry < $1.lastEntry }
+        let entries = Int64(clamping: self.lastKnownEntry - (newest?.lastEntry ?? 0))
+        let (sum, overflow) = (newest?.contents.reached ?? 1).addingReportingOverflow(entries)
         return overflow ? .max : sum
     }
 
@@ -88,7 +89,7 @@ public struct Timeline: Sendable, Hashable {
 
     /// The gaps of the WAL archive after the first point that can be restored, oldest first.
     public var gaps: [Gap] {
-        let bases = self.snapshots.map(\.contents.raftIndex) + self.ranges.filter(\.isFromStart).map(\.after)
+        let bases = self.snapshots.map(\.lastEntry) + self.ranges.filter(\.isFromStart).map(\.after)
         guard let first = bases.min() else { return [] }
         let ends = (bases + self.ranges.map(\.last).filter { $0 >= first }).map { self.range(continuing: $0)?.last ?? $0 }
         var seen: Set<String> = []
@@ -99,10 +100,10 @@ public struct Timeline: Sendable, Hashable {
     /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
     /// taken.
     public func time(of snapshot: SnapshotManifest) -> Timestamp {
-        if let seen = self.seenAt[snapshot.contents.raftIndex] { return seen }
+        if let seen = self.seenAt[snapshot.lastEntry] { return seen }
         // Without a manifest, `takenAt` is only the time of the file, so any later time mark is better evidence.
         let later =
-            snapshot.hasManifest ? nil : self.segments.first { $0.after >= snapshot.contents.raftIndex && $0.times != nil }
+            snapshot.hasManifest ? nil : self.segments.first { $0.after >= snapshot.lastEntry && $0.times != nil }
         return later?.times?.lowerBound ?? snapshot.labels.takenAt
     }
 
@@ -131,7 +132,7 @@ public struct Timeline: Sendable, Hashable {
                 cause: .notArchived, after: index,
                 message: "the WAL archive of cluster \(self.clusterID) has a gap before entry \(next.after + 1)")
         }
-        return self.damagedSnapshots.last { $0.contents.raftIndex > index }.map { self.gap(of: $0, after: index) }
+        return self.damagedSnapshots.last { $0.lastEntry > index }.map { self.gap(of: $0, after: index) }
     }
 
     func gap(of damaged: SnapshotManifest, after index: UInt64) -> Gap {
@@ -160,7 +161,7 @@ public struct Timeline: Sendable, Hashable {
         let copies = Dictionary(grouping: self.segments, by: \.after)
         return ranges.map { range in
             var range = range
-            range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.contents.raftIndex) }
+            range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.lastEntry) }
             range.windows = self.windows(of: range, copies: copies)
             return range
         }

@@ -52,9 +52,14 @@ public struct DirectoryFiles: BackupFiles {
         try self.reporting { () throws(DiskError) in
             let directory = self.path(folder)
             guard try self.disk.stat(directory)?.isDirectory == true else { return [] }
+            let leaves: [String]
+            do throws(DiskError) { leaves = try self.disk.list(directory) } catch {
+                guard error.code == ENOENT else { throw error }
+                return []
+            }
             var entries: [BackupFile] = []
             // A removal takes the manifest first. Whoever asks for the snapshot before it finds both, or no manifest.
-            for leaf in try self.disk.list(directory).reversed() {
+            for leaf in leaves.reversed() {
                 do throws(DiskError) {
                     // Nil: removed since it was listed.
                     guard let info = try self.disk.stat("\(directory)/\(leaf)") else { continue }

@@ -127,7 +127,10 @@ public struct BackupSource: Sendable, Hashable {
 
     /// Adds files that `etcdctl snapshot save` wrote, or whose manifest is lost. Their members tell which cluster they are of.
     private mutating func add(unlabelled files: [String], _ disk: any Disk) throws(RecoveryError) {
-        var clusters = self.snapshots.map { (id: $0.labels.clusterID, members: Set($0.contents.members)) }
+        // All timelines of an external cluster have the same members, so those identify none of them.
+        var clusters = self.snapshots.filter { $0.labels.externalClusterID == nil }.map {
+            (id: $0.labels.clusterID, members: Set($0.contents.members))
+        }
         var archived: [ArchivedCluster]?
         for file in files {
             guard var manifest = try self.describe(file, disk) else { continue }
@@ -190,7 +193,7 @@ public struct BackupSource: Sendable, Hashable {
                 var cluster = clusters[segment.clusterID] ?? .init(id: segment.clusterID, entries: segment.after...segment.last)
                 cluster.entries = min(cluster.entries.lowerBound, segment.after)...max(cluster.entries.upperBound, segment.last)
                 do throws(RecoveryError) {
-                    _ = try LogWalk.run(
+                    let facts = try LogWalk.run(
                         segment.directory, segments: [segment.name], disk: inventory.disk,
                         visit: { entry, _, _ in
                             if entry.kind == .confChange, let change = try? ConfChange(decoding: entry.data) {
@@ -199,6 +202,7 @@ public struct BackupSource: Sendable, Hashable {
                                 cluster.proposers.insert(UInt16(id >> 48))
                             }
                         })
+                    if facts.hasRevisionRecords { continue }
                 } catch {
                     guard error.code != .disk else { throw error }
                 }

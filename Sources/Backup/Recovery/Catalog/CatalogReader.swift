@@ -47,8 +47,8 @@ public struct CatalogReader {
     /// only by when they were begun.
     /// - Returns: Whether anything was read. The catalog may then offer another path.
     mutating func dateSnapshots(of path: RecoveryPath) throws(RecoveryError) -> Bool {
-        let first = path.snapshot?.contents.raftIndex ?? 0
-        let next = self.catalog[path.clusterID]?.snapshots.first { $0.contents.raftIndex > first }?.contents.raftIndex ?? first
+        let first = path.snapshot?.lastEntry ?? 0
+        let next = self.catalog[path.clusterID]?.snapshots.first { $0.lastEntry > first }?.lastEntry ?? first
         let places = self.contents.segments.indices.filter { place in
             let segment = self.contents.segments[place]
             return [first, next].contains { segment.after < $0 && $0 <= segment.last } && segment.clusterID == path.clusterID

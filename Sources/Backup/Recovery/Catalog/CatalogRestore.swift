@@ -17,6 +17,8 @@ struct CatalogRestore {
     private var reader: CatalogReader
     /// What the search for a deletion could not read. The restore that follows it reports this.
     private var searchWarning: String?
+    /// The external timeline in which that search found the deletion. Another may have a different revision of the same number.
+    private var timelineOfDeletion: String?
 
     /// Nil if the request has no backups, and none of its sources is a backup store.
     init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
@@ -31,6 +33,9 @@ struct CatalogRestore {
         guard var source = backups else { return nil }
         // Sources that were named determine the cluster.
         if request.backups == nil, !request.allowsForeignSources, let id = try Self.clusterID(of: others, disk) {
+            guard !source.snapshots.contains(where: { $0.labels.externalClusterID == id }) else {
+                throw RecoveryError.mixedArchives(others.joined(separator: ", "))
+            }
             if source.snapshots.contains(where: { !$0.hasManifest }) {
                 let members = try RestoreEvidence(others, disk: disk, progress: nil).knownMembers().map {
                     String($0, radix: 16)
@@ -112,7 +117,9 @@ struct CatalogRestore {
             }
             if let warning = self.searchWarning { request.chosen?.losses.append(warning) }
             do throws(RecoveryError) {
-                return try work(request, self.reader.inventory.disk)
+                let value = try work(request, self.reader.inventory.disk)
+                if path.snapshot?.labels.externalClusterID != nil { self.timelineOfDeletion = path.clusterID }
+                return value
             } catch {
                 if error.needsVerification, try self.reader.verify(path.segments) { continue }
                 if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
@@ -147,7 +154,7 @@ struct CatalogRestore {
 
     private func paths(to target: RestoreTarget) -> [RecoveryPath] {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
-        var paths = catalog.paths(to: target, preferring: current)
+        var paths = catalog.paths(to: target, preferring: self.timelineOfDeletion ?? current)
         if target == .latest, !self.source.replaysArchive {
             let newest = catalog[current]?.snapshots.last ?? catalog.usableSnapshots.last
             paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
@@ -210,7 +217,7 @@ struct CatalogRestore {
         for (place, timeline) in timelines.enumerated() {
             if timeline.clusterID == path.clusterID {
                 let skipped = timeline.damagedSnapshots.filter {
-                    $0.contents.raftIndex >= path.snapshot?.contents.raftIndex ?? 0
+                    $0.lastEntry >= path.snapshot?.lastEntry ?? 0
                 }
                 notes += skipped.map {
                     "the snapshot \($0.name) is skipped: \(self.reader.results.damagedSnapshots[$0.name] ?? "")"
@@ -272,6 +279,14 @@ extension RecoveryError {
             ". That does not show that the backup is damaged: fix the cause and try again. To restore without it, and lose "
             + "what only it holds, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
         return error
+    }
+
+    /// Raft entries and revisions are numbered differently.
+    static func mixedArchives(_ path: String) -> RecoveryError {
+        RecoveryError(
+            .refused, path,
+            "a member's WAL cannot be combined with an external cluster's backup store. Restore from the store alone, or give "
+                + "one of its snapshot files with the member's data")
     }
 
     /// Refuses a restore that would end at a gap.

@@ -69,12 +69,18 @@ public struct StoreVerification: Sendable {
         }
         for range in timeline.ranges where range.isFromStart || !range.snapshots.isEmpty {
             var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
-            let first = path.snapshot?.contents.raftIndex ?? 0
+            let first = path.snapshot?.lastEntry ?? 0
             path.segments = range.segments.filter { $0.last >= first }
             guard reader.missingIdentity(along: path) == nil else { continue }
             do throws(RecoveryError) {
                 let result = try Self.replay(path, scratch, reader.inventory.disk, progress)
-                if range.last >= newest?.contents.raftIndex ?? 0 { self.ends[timeline.clusterID] = result }
+                if let labels = range.snapshots.last?.labels, labels.externalClusterID != nil, let hash = labels.memberHash,
+                    let mismatch = try ArchiveHashCheck.mismatch(
+                        along: path, with: hash, scratch, reader.inventory.disk, progress)
+                {
+                    self.problems.append("the WAL archive of timeline \(timeline.clusterID) is wrong: \(mismatch)")
+                }
+                if range.last >= newest?.lastEntry ?? 0 { self.ends[timeline.clusterID] = result }
             } catch {
                 guard error.code != .disk else { throw error }
                 self.problems.append("the WAL archive of cluster \(timeline.clusterID) cannot be replayed: \(error)")
@@ -98,7 +104,7 @@ public struct StoreVerification: Sendable {
         } while try reader.verify(path, checksHash: false)
         let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
         let missing = reader.missingIdentity(along: path)
-        guard let scratch, missing == nil, path.lastEntry > snapshot.contents.raftIndex else { return (damaged, nil, missing) }
+        guard let scratch, missing == nil, path.lastEntry > snapshot.lastEntry else { return (damaged, nil, missing) }
         return (damaged, try self.replay(path, scratch, reader.inventory.disk, progress), nil)
     }
 

@@ -2,6 +2,7 @@ internal import Bolt
 internal import Domain
 internal import EtcdWire
 internal import Platform
+internal import WALArchive
 
 /// Finds the revision that deleted a key last, also where the database has compacted it since: the log still tells.
 struct DeletionSearch {
@@ -58,6 +59,11 @@ struct DeletionSearch {
                 let last = min(end - 1, log.parts.last?.last ?? entry.index)
                 let (done, total) = (Int64(clamping: entry.index - index), Int64(clamping: last - index))
                 self.progress?(RecoveryProgress(.reading, stream.file, done: done, total: total, unit: .entries))
+            }
+            if self.evidence.hasRevisionRecords {
+                let events = try? RevisionRecord(decoding: entry.data).events
+                if events?.contains(where: { $0.type == .delete && $0.kv.key == key }) ?? true { return true }
+                continue
             }
             guard case .request(let request)? = try? EntryContent(entry) else { continue }
             switch request.operation {

@@ -62,6 +62,7 @@ struct Replay {
         let disputed = DisputedTransactions(self.evidence, parts, releases: self.plan.request.sourceReleases, disk: self.disk)
         let store = try StoreReplay(
             self.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
+        store.takesRevisionRecords = self.evidence.hasRevisionRecords
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.evidence, parts, after: store.appliedIndex, disk: self.disk)
         stream.prefetches = true
@@ -75,7 +76,7 @@ struct Replay {
             }
             try self.plan.request.cancellation?.check()
             guard let entry = try stream.nextEntry() else { break }
-            let content = try? EntryContent(entry)
+            let content = store.takesRevisionRecords ? nil : try? EntryContent(entry)
             guard try self.apply(entry, content, to: store, upTo: goal) else {
                 outcome.ending = .goal
                 break
@@ -99,6 +100,9 @@ struct Replay {
         try store.close()
         outcome.origins = stream.origins
         outcome.notes = staleRevokes.notes + disputed.notes
+        if store.takesRevisionRecords {
+            outcome.notes.append("users and roles are those of the snapshot, because a watch does not report their changes")
+        }
         return outcome
     }
 
@@ -127,6 +131,7 @@ struct Replay {
             try store.apply(entry, content)
             return true
         }
+        guard !store.takesRevisionRecords else { return false }
         // Only applying a request shows whether it writes.
         let before = store.revision
         try store.commit()

@@ -36,6 +36,8 @@ struct RestoreEvidence {
     /// The segments of the chosen path that lack entries, and those that lack time marks; oldest first.
     private(set) var missingEntries: [Shortfall] = []
     private(set) var missingMarks: [Shortfall] = []
+    /// Whether the sources are an external cluster's backups, whose entries are ``RevisionRecord``s.
+    private(set) var hasRevisionRecords = false
     /// Members that entries of the logs are about.
     private var joined: Set<UInt64> = []
 
@@ -73,6 +75,21 @@ struct RestoreEvidence {
             }
         }
         for source in others { try self.add(source, disk, progress) }
+        if backups?.snapshot?.labels.externalClusterID != nil || self.logFacts.contains(where: \.hasRevisionRecords) {
+            try self.indexByRevision()
+        }
+    }
+
+    /// Positions each database at the entry of its revision, where an archive of revisions continues it.
+    private mutating func indexByRevision() throws(RecoveryError) {
+        if let other = self.logFacts.first(where: { $0.metadata != nil && !$0.hasRevisionRecords }) {
+            throw RecoveryError.mixedArchives(other.directory)
+        }
+        self.hasRevisionRecords = true
+        for place in self.databases.indices {
+            self.databases[place].index = UInt64(clamping: self.databases[place].revision)
+            self.databases[place].term = 0
+        }
     }
 
     /// Ids of members that logs, and databases beside logs, name.
@@ -92,7 +109,7 @@ struct RestoreEvidence {
             for snapshot in facts.snapshots { known.formUnion(snapshot.confState?.voters ?? []) }
         }
         // An archive is of no member.
-        known.remove(0)
+        known.subtract([0, RevisionRecord.archiveNodeID])
         return known
     }
 
@@ -254,6 +271,10 @@ struct RestoreEvidence {
         let present = Set(self.logFacts.filter(\.isSound).compactMap { $0.metadata?.nodeID }).intersection(members)
         return present.count * 2 > members.count
     }
+}
+
+extension LogFacts {
+    var hasRevisionRecords: Bool { self.metadata?.nodeID == RevisionRecord.archiveNodeID }
 }
 
 /// The entries of the chosen parts, in order.

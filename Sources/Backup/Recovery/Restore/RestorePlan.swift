@@ -189,7 +189,7 @@ struct RestorePlan {
         {
             let what =
                 time == snapshot.labels.takenAt ? "the snapshot \(snapshot.name) was taken" : "the WAL archive recorded it"
-            bounds.append(.init(index: snapshot.contents.raftIndex, time: time, evidence: what))
+            bounds.append(.init(index: snapshot.lastEntry, time: time, evidence: what))
         }
         for log in evidence.logs where !evidence.cataloged.contains(log.source) {
             let segments = log.facts.segments

@@ -162,14 +162,15 @@ struct RestoreWork {
             throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what + remedy)
         }
         try self.writer.copy(file, progress: self.progress)
+        let index = self.evidence.hasRevisionRecords ? database.index : facts.consistentIndex
         self.report.parts.append(
             .init(
-                file: file.path, entries: nil, what: "revisions up to \(facts.revision), entries up to \(facts.consistentIndex)"
+                file: file.path, entries: nil, what: "revisions up to \(facts.revision), entries up to \(index)"
             ))
         self.report.revision = facts.revision
         self.report.compactRevision = facts.compactRevision
-        self.report.index = facts.consistentIndex
-        self.lastWrite = facts.consistentIndex
+        self.report.index = index
+        self.lastWrite = index
         self.report.term = facts.term
         self.report.isAuthEnabled = facts.isAuthEnabled
         self.report.databaseBytes = facts.size
@@ -178,7 +179,8 @@ struct RestoreWork {
 
     /// Finds rows of a database that differ from the chosen log.
     private func disagreement(_ facts: DatabaseFacts, _ file: DatabaseFile) throws(RecoveryError) -> Finding? {
-        guard !self.request.allowsForeignSources, let parts = self.plan.log?.parts, let first = parts.first?.first,
+        guard !self.request.allowsForeignSources, !self.evidence.hasRevisionRecords, let parts = self.plan.log?.parts,
+            let first = parts.first?.first,
             let last = parts.last?.last, first <= facts.consistentIndex, facts.consistentIndex <= last
         else { return nil }
         let rows = LoggedRows(file, index: facts.consistentIndex, revision: facts.revision, disk: self.disk)

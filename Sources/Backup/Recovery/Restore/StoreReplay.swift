@@ -2,6 +2,7 @@ internal import Bolt
 internal import EtcdWire
 internal import Platform
 internal import Store
+internal import WALArchive
 
 /// The store that members run, over a copy of a database, for a ``Replay``.
 final class StoreReplay {
@@ -14,6 +15,8 @@ final class StoreReplay {
     private let disputed: DisputedTransactions
     private let batchBytes: Int
     private var store: Store
+    /// Whether entries are ``RevisionRecord``s, whose index is their revision.
+    var takesRevisionRecords = false
 
     /// - Parameters:
     ///   - path: The database. It is created if it does not exist.
@@ -36,7 +39,7 @@ final class StoreReplay {
     }
 
     var revision: Int64 { self.store.revision }
-    var appliedIndex: UInt64 { self.store.appliedIndex }
+    var appliedIndex: UInt64 { self.takesRevisionRecords ? UInt64(clamping: self.revision) : self.store.appliedIndex }
     /// Whether it is time to commit.
     var isBatchFull: Bool { self.backend.pendingBytes >= self.batchBytes }
 
@@ -61,6 +64,7 @@ final class StoreReplay {
 
     /// - Parameter content: The decoded entry; nil if it cannot be decoded.
     func apply(_ entry: RaftEntry, _ content: EntryContent?) throws(RecoveryError) {
+        if self.takesRevisionRecords { return try self.applyRevision(entry) }
         var content = content
         if case .request(let request)? = content, case .leaseRevoke(let revoke) = request.operation,
             self.store.isRefusedByOlderReleases(request),
@@ -85,6 +89,17 @@ final class StoreReplay {
                 .refused, self.path,
                 "entry \(entry.index) holds a request that this version does not support; restore to a point "
                     + "before it, or use a newer version")
+        }
+    }
+
+    private func applyRevision(_ entry: RaftEntry) throws(RecoveryError) {
+        guard let record = try? RevisionRecord(decoding: entry.data) else {
+            throw RecoveryError(.damaged, "", "the archived revision \(entry.index) is malformed")
+        }
+        do throws(StoreError) {
+            try self.store.replay(record.events, leases: record.leases, compactRevision: record.compactRevision)
+        } catch {
+            throw RecoveryError(.damaged, "", "revision \(entry.index) cannot be replayed: \(error.message)")
         }
     }
 

@@ -107,8 +107,8 @@ final class ArchiveHousekeeper {
                 self.retained = kept
                 self.isRetentionDue = isRefused
             }
-            // An archive that starts after the snapshot, because of a handover or a loss, would date it by its first mark.
-            let start = max(end.location.base, self.findings?.start?.index ?? 0)
+            // An archive without the snapshot's last entry would date it by its first mark, which a restore does not.
+            let start = max(end.location.base + 1, self.findings?.start?.index ?? 0)
             guard let index, start <= index, index <= end.index, self.findings?.mark == nil else { return }
             self.findings?.mark = try directory.proof(of: index).map { TimeMark(index: index, time: $0.time) }
         }

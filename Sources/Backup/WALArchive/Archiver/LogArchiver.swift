@@ -73,6 +73,8 @@ public final class LogArchiver {
     private var source = ""
     private var entries = CommittedEntries(after: LogPosition(index: 0, term: 0))
     private var archive: OpenArchive?
+    /// The end of `archive`, if that holds an external cluster's revisions.
+    private var tail: RevisionTail?
     private var began: String?
     /// Whether the existing archive cannot be continued.
     private var mustBegin = false
@@ -145,6 +147,7 @@ public final class LogArchiver {
         try? self.archive?.close()
         self.archive = nil
         self.follower = nil
+        self.tail = nil
         self.spooled = nil
     }
 
@@ -163,8 +166,6 @@ public final class LogArchiver {
         }
         if records.isEmpty { try follower.verifyTail() }
         self.follower = follower
-        // A slow read returns entries that were written after the round began.
-        let readAt = max(now, self.clock?.now() ?? now)
         let commit = self.isLog(of: commit?.member) ? commit : nil
         let committed: [RaftEntry]
         do throws(CommittedEntries.Break) {
@@ -177,6 +178,16 @@ public final class LogArchiver {
             self.began = error.reason
             throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
+        var progress = try self.append(committed, to: archive, commit, now)
+        progress.isAtEndOfLog = records.isEmpty || follower.isAtEnd
+        return progress
+    }
+
+    private func append(
+        _ committed: [RaftEntry], to archive: OpenArchive, _ commit: Commit?, _ now: Timestamp
+    ) throws -> Progress {
+        // A slow read returns entries that were written after the round began.
+        let readAt = max(now, self.clock?.now() ?? now)
         do {
             try archive.append(committed, readAt)
             if let commit, commit.index <= archive.position.index { try archive.complete(commit) }
@@ -192,7 +203,7 @@ public final class LogArchiver {
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt, isAtEndOfLog: records.isEmpty || follower.isAtEnd)
+            began: self.began, caughtUpAt: caughtUpAt)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while
@@ -204,7 +215,8 @@ public final class LogArchiver {
 
     /// Opens a member's log where the archive ends. If the log does not continue the archive, a new archive begins.
     private func attach(to log: String, _ now: Timestamp) throws {
-        let metadata = try self.metadata(of: log)
+        // An archive belongs to the whole cluster, not to the member that happens to be followed.
+        let metadata = WALMetadata(nodeID: 0, clusterID: try self.metadata(of: log).clusterID)
         if let archive = self.archive, archive.clusterID != metadata.clusterID {
             // The log belongs to a new cluster: the old archive is complete.
             self.close()
@@ -316,6 +328,62 @@ public final class LogArchiver {
             return isWhole
         }
         return isWhole
+    }
+}
+
+// MARK: External clusters
+
+extension LogArchiver {
+    /// Opens the archive of an external cluster's timeline.
+    /// - Returns: Its end; nil if the timeline has no archive yet.
+    /// - Throws: ``TimelineEnd`` if its last revision cannot be read here. Nothing else shows that the cluster continues it.
+    func resume(timeline: UInt64, now: Timestamp) throws -> RevisionTail? {
+        if self.archive?.clusterID == timeline, let tail { return tail }
+        self.close()
+        let elsewhere = ArchivesElsewhere(root: self.root, disk: self.disk)
+        let isHandedOver = try elsewhere.handover(of: timeline) != nil
+        let location = try self.archives.locations().filter { $0.clusterID == timeline }.max { $0.base < $1.base }
+        if location == nil, !isHandedOver, try !elsewhere.all().contains(where: { $0.clusterID == timeline }) { return nil }
+        let unknown = TimelineEnd(timeline, "this host has no archived revision that it could compare with the cluster")
+        guard let location, !isHandedOver, try !self.archives.directory(location).isMirrored() else { throw unknown }
+        do {
+            guard let event = try self.openRevisions(at: location, now) else { throw unknown }
+            self.tail = RevisionTail(revision: event.kv.modRevision, event: event)
+            return self.tail
+        } catch let error as WALError where ![.disk, .locked].contains(error.code) {
+            throw TimelineEnd(timeline, "its archive is damaged: \(error)")
+        } catch let error as BackupError where error.provesDamage {
+            throw TimelineEnd(timeline, "its archive is damaged: \(error)")
+        }
+    }
+
+    /// - Returns: The last archived event.
+    private func openRevisions(at location: ArchiveLocation, _ now: Timestamp) throws -> WatchEvent? {
+        let archive = try OpenArchive(resuming: location, of: self.cluster, in: self.root, self.disk, self.settings, now)
+        self.archive = archive
+        // What the spool has must be uploaded even if the cluster never responds again.
+        self.spooled = archive.spooled(now)
+        return try archive.lastEntry(on: self.disk).flatMap { try? RevisionRecord(decoding: $0.data) }?.events.last
+    }
+
+    /// Archives revisions, or begins the timeline's archive at the cluster's current revision.
+    /// - Returns: Nil if the archive has changed since the batch was requested.
+    func append(_ batch: RevisionBatch, now: Timestamp) throws -> Progress? {
+        guard try self.resume(timeline: batch.timelineID, now: now) == batch.tail else { return nil }
+        let archive =
+            try self.archive
+            ?? OpenArchive(
+                beginning: ArchiveLocation(clusterID: batch.timelineID, base: batch.commit.index),
+                after: WALSnapshot(index: batch.commit.index, term: RevisionRecord.term),
+                WALMetadata(nodeID: RevisionRecord.archiveNodeID, clusterID: batch.timelineID), of: self.cluster, in: self.root,
+                self.disk, self.settings, now)
+        self.archive = archive
+        var progress = try self.append(batch.records.map(\.entry), to: archive, batch.commit, now)
+        progress.isAtEndOfLog = progress.position.index >= progress.commit
+        self.tail = RevisionTail(
+            revision: Int64(clamping: progress.position.index), event: batch.records.last?.events.last ?? batch.tail?.event)
+        self.spooled = archive.spooled(now)
+        return progress
     }
 }
 

@@ -39,10 +39,8 @@ final class OpenArchive {
     ) throws {
         let path = "\(root)/\(location.name)"
         try disk.makeDirectory(root)
-        // Every archive of a cluster is of the whole of it, not of the member that happens to be followed.
-        let owner = WALMetadata(nodeID: 0, clusterID: metadata.clusterID)
         self.log = try WriteAheadLog.create(
-            path, metadata: owner.encoded(), after: base, disk: disk, configuration: Self.configuration)
+            path, metadata: metadata.encoded(), after: base, disk: disk, configuration: Self.configuration)
         self.directory = ArchiveDirectory(path, disk: disk)
         self.location = location
         self.cluster = cluster
@@ -101,6 +99,18 @@ final class OpenArchive {
             throw ArchiveError("\(path): the archive does not say where it begins")
         }
         return base
+    }
+
+    /// Reads the last entry; nil if this directory has none.
+    func lastEntry(on disk: any Disk) throws -> RaftEntry? {
+        guard self.position.index > self.base.index else { return nil }
+        let segment = try LogReader.segments(self.directory.path, disk: disk).last { $0.index <= self.position.index }
+        guard let segment else { return nil }
+        var cursor = LogReader.cursor(self.directory.path, segments: [segment], disk: disk)
+        while let item = try cursor.next() {
+            if case .entry(let entry) = item.kind, entry.index == self.position.index { return entry }
+        }
+        return nil
     }
 
     /// Looks where the archive begins now: old segments were removed.

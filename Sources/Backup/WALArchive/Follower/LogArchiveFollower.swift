@@ -35,10 +35,19 @@ actor LogArchiveFollower {
     private let writing = Mutex<ArchiveLocation?>(nil)
     private let disk: any Disk
     private var now = Timestamp(seconds: 0)
+    private let connector: (any EtcdConnector)?
+    private var reader = RevisionReader()
+    /// Since when an external cluster's revisions cannot be read.
+    private var unreadableSince: Timestamp?
+    private var timelineEnd: TimelineEnd?
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
-    init(_ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil) {
+    init(
+        _ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil,
+        connector: (any EtcdConnector)? = nil
+    ) {
+        self.connector = connector
         self.thread = thread
         self.source = source
         self.disk = disk
@@ -54,6 +63,7 @@ actor LogArchiveFollower {
         var seen = self.local
         if let remote { seen = remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) }
         guard var seen else { return nil }
+        seen.timelineEnd = self.timelineEnd
         self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
         return seen
     }
@@ -69,46 +79,106 @@ actor LogArchiveFollower {
     }
 
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
+        if source.watched?.timelineID != self.source.watched?.timelineID {
+            self.reader = RevisionReader()
+            self.timelineEnd = nil
+        }
         self.source = source
         return self.observation
     }
 
-    /// Copies what is new.
+    /// Copies what is new, from a member's WAL or from an external cluster.
     /// - Returns: How long to wait before the next round.
+    func round(_ clock: any WallClock) async -> Duration {
+        guard let watched = self.source.watched, let connector else { return self.round(now: clock.now()) }
+        guard self.beginRound(at: clock.now()), self.timelineEnd == nil else { return self.pause }
+        do {
+            try self.requireOwnership()
+            let tail = try self.archiver.resume(timeline: watched.timelineID, now: self.now)
+            guard let batch = try await self.read(watched, after: tail, connector, clock), self.beginRound(at: clock.now())
+            else {
+                return self.pause
+            }
+            try self.requireOwnership()
+            return try self.archiver.append(batch, now: self.now).map(self.finishRound) ?? self.pause
+        } catch let end as TimelineEnd {
+            self.timelineEnd = end
+            return self.failRound(nil)
+        } catch {
+            return self.failRound("\(error)")
+        }
+    }
+
+    /// - Returns: Nil if the timeline has changed meanwhile, or after an error that has not lasted, such as an election.
+    private func read(
+        _ watched: WatchedCluster, after tail: RevisionTail?, _ connector: any EtcdConnector, _ clock: any WallClock
+    ) async throws -> RevisionBatch? {
+        var reader = self.reader
+        let (source, start) = (self.source, self.now)
+        var result: Result<RevisionBatch, any Error>
+        do {
+            let batch = try await reader.read(watched, after: tail, at: source.endpoints, clock: clock) { @Sendable in
+                connector.connect(to: [$0], timeout: $1, as: source.credentials)
+            }
+            result = .success(batch)
+            self.unreadableSince = nil
+        } catch {
+            result = .failure(error)
+            self.unreadableSince = self.unreadableSince ?? start
+        }
+        guard self.source.watched?.timelineID == watched.timelineID, !Task.isCancelled else { return nil }
+        self.reader = reader
+        if case .failure(is ArchiveError) = result, clock.now() - (self.unreadableSince ?? start) <= source.maxLag {
+            return nil
+        }
+        return try result.get()
+    }
+
+    /// Copies what is new in a member's WAL.
     func round(now: Timestamp) -> Duration {
-        let pause = self.pause
-        self.now = now
-        self.mayHaveMoreRecords = false
-        guard !self.isClosed, !self.awaitsBucket else { return pause }
+        guard self.beginRound(at: now) else { return self.pause }
         do throws(ArchiveError) {
             try self.requireOwnership()
-            let progress = try self.archiver.round(
-                following: self.source.log, commit: self.source.commit, now: now)
-            self.observe(progress)
-            self.mayHaveMoreRecords = !progress.isAtEndOfLog
-            self.spooled = self.archiver.spooled
-            let location = self.spooled?.location
-            self.writing.withLock { $0 = location }
-            if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
-            // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
-            let isLate = now - progress.caughtUpAt > max(self.source.maxLag, pause * 2)
-            if let local { self.remote?.add(local, at: isLate ? progress.caughtUpAt : now) }
-            return progress.position.index < progress.commit ? .zero : pause
+            return self.finishRound(try self.archiver.round(following: self.source.log, commit: self.source.commit, now: now))
         } catch {
-            self.writing.withLock { $0 = nil }
-            if self.local == nil {
-                let nowhere = LogPosition(index: 0, term: 0)
-                self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
-            }
-            self.local?.failure = error.message
-            return max(pause, .seconds(1))
+            return self.failRound(error.message)
         }
+    }
+
+    /// - Returns: Whether the archive may be written now.
+    private func beginRound(at now: Timestamp) -> Bool {
+        self.now = now
+        self.mayHaveMoreRecords = false
+        return !self.isClosed && !self.awaitsBucket
+    }
+
+    private func finishRound(_ progress: LogArchiver.Progress) -> Duration {
+        self.observe(progress)
+        self.mayHaveMoreRecords = !progress.isAtEndOfLog
+        self.spooled = self.archiver.spooled
+        let location = self.spooled?.location
+        self.writing.withLock { $0 = location }
+        if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
+        // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
+        let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
+        if let local { self.remote?.add(local, at: isLate ? progress.caughtUpAt : self.now) }
+        return progress.position.index < progress.commit ? .zero : self.pause
+    }
+
+    private func failRound(_ message: String?) -> Duration {
+        self.writing.withLock { $0 = nil }
+        if self.local == nil {
+            let nowhere = LogPosition(index: 0, term: 0)
+            self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: self.now)
+        }
+        self.local?.failure = message
+        return max(self.pause, .seconds(1))
     }
 
     /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
     nonisolated func catchUp(_ clock: any WallClock) async {
         for _ in 0..<64 {
-            _ = await self.round(now: clock.now())
+            _ = await self.round(clock)
             guard await self.mayHaveMoreRecords else { return }
         }
     }
@@ -117,7 +187,8 @@ actor LogArchiveFollower {
     var flushWarning: String? {
         if let unsent = self.unsent { return unsent }
         guard self.spooled == nil || self.local?.failure != nil || self.mayHaveMoreRecords else { return nil }
-        return "the last entries of the WAL in \(self.source.log) may not be archived: "
+        let what = self.source.watched == nil ? "entries of the WAL in \(self.source.log)" : "revisions"
+        return "the last \(what) may not be archived: "
             + (self.local?.failure ?? "the WAL or the backup store could not be read to the end")
     }
 
@@ -150,7 +221,7 @@ actor LogArchiveFollower {
             self.forgetStream()
             observation.disagreement = nil
         }
-        if progress.position.index >= progress.commit { self.isReady = true }
+        if progress.position.index >= progress.commit, self.source.watched == nil { self.isReady = true }
         do throws(WatchAgreement.Disagreement) {
             if self.isReady { try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) }
         } catch {
@@ -235,7 +306,9 @@ actor LogArchiveFollower {
             return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0) }
         }
         // Without a log there is nothing to archive yet.
-        guard let clusterID = LogIdentity.clusterID(ofLog: self.source.log, self.disk) else { return nil }
+        guard let clusterID = self.source.watched?.timelineID ?? LogIdentity.clusterID(ofLog: self.source.log, self.disk) else {
+            return nil
+        }
         do throws(BackupError) {
             let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
             return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })

@@ -63,6 +63,8 @@ public final class LogArchives: Sendable {
         package var writer: StoreWriter?
         /// How the archive is stored in `bucket`.
         package var encoding = Encoding.plain
+        /// For an external cluster, whose revisions are read from `endpoints`. `log` and `commit` are not used then.
+        package var watched: WatchedCluster?
 
         package init(
             cluster: String, root: String, bucket: BackupLocation? = nil, log: String, endpoints: [String],
@@ -199,7 +201,8 @@ public final class LogArchives: Sendable {
             guard state.leads else { return nil }
             if let following = state.followed[key] { return following }
             let follower = LogArchiveFollower(
-                source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock)
+                source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock,
+                connector: connector)
             let sender = self.sender(for: source.route)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender?.settle() }
@@ -270,7 +273,7 @@ public final class LogArchives: Sendable {
 
     private static func copy(_ follower: LogArchiveFollower, _ clock: any WallClock) async {
         while !Task.isCancelled {
-            let pause = await follower.round(now: clock.now())
+            let pause = await follower.round(clock)
             try? await clock.sleep(for: pause)
         }
     }

@@ -44,7 +44,7 @@ public struct ArchiveInventory {
         self.disk = (disk as? DecodingDisk)?.over(archives) ?? archives
         self.readSegment = readSegment
         self.snapshotEntries = Dictionary(grouping: snapshots, by: \.labels.clusterID).mapValues {
-            $0.map(\.contents.raftIndex)
+            $0.map(\.lastEntry)
         }
     }
 
@@ -272,7 +272,8 @@ public struct ArchiveInventory {
         let marked = max(segment.after, marks.last?.index ?? 0)
         let closed = hasSuccessor ? end : try self.manifest(of: segment, names)?.last.index
         if !hasSuccessor { segment.last = max(marked, closed ?? 0) }
-        if !names.contains(segment.name) {
+        // A listing that overlaps the start of the last segment can have its time marks and lack the segment.
+        if !names.contains(segment.name), try end != nil ? true : !self.exists(segment.path) {
             let known = end ?? (segment.last > segment.after ? segment.last : nil)
             segment.damage = .init("it is missing", lostThrough: known)
             segment.last = segment.after

@@ -30,7 +30,7 @@ struct Caller: Sendable, Hashable {
         while let found = rest.firstRange(of: "quorate ") {
             adapted += rest[..<found.lowerBound]
             let isProgram = adapted.last.map { $0.isWhitespace || "`'\"(".contains($0) } ?? true
-            let command = rest[found.upperBound...].prefix { $0.isLetter }
+            let command = rest[found.upperBound...].prefix { $0.isLetter || $0 == "-" }
             adapted += isProgram && Self.commands.contains(String(command)) ? "\(self.start) " : "quorate "
             rest = rest[found.upperBound...]
         }

@@ -146,6 +146,9 @@ struct Delete: ControllerCommand {
         guard let cluster = object as? EtcdCluster else {
             return "\(object.reference) will be deleted."
         }
+        guard cluster.spec.external == nil else {
+            return "This will stop the backups of \"\(cluster.metadata.name)\". The cluster and its existing backups stay."
+        }
         let fate =
             switch cluster.spec.deletionPolicy {
             case .retain: "keep their data (deletionPolicy Retain)"

@@ -17,6 +17,10 @@ struct RestoreFileOptions: ParsableArguments {
         completion: .file())
     var snapshotFile: String?
 
+    @Option(
+        name: .long, help: "With --snapshot-file, the distribution whose restore steps to print. The default is this host's.")
+    var distribution: KubernetesDistribution?
+
     @Option(name: .customLong("name"), help: ArgumentHelp("The member's name. The default is `default`.", valueName: "name"))
     var memberName: String?
 
@@ -159,7 +163,15 @@ struct RestoreFileOptions: ParsableArguments {
         if self.json {
             output.print(report.node)
         } else {
-            output.print(RestoreReportView.lines(report, style: output.terminal.style))
+            output.print(RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(on: disk))
         }
+    }
+
+    private func nextSteps(on disk: any Disk) -> [String] {
+        guard let snapshotFile else { return [] }
+        let known = self.distribution ?? .detect(on: disk)
+        let steps = (known ?? .kubeadm).restoreSteps(from: absolutePath(snapshotFile))
+        return ["", "To restore a \(known ?? .kubeadm) cluster\(known == nil ? " (--distribution selects another)" : ""):"]
+            + steps.enumerated().map { "  \($0 + 1). \($1)" }
     }
 }

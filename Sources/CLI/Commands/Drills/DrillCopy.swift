@@ -31,7 +31,7 @@ enum DrillCopy {
         do {
             let (copy, notes) = cluster.localCopy(in: directory.path, from: source.uri) { absolutePath($0, from: base) }
             try self.requireSpace(
-                for: source.sizeBytes, members: cluster.spec.replicas + 2, free: freeBytes(at: directory.path),
+                for: source.sizeBytes, members: cluster.desiredReplicas + 2, free: freeBytes(at: directory.path),
                 in: directory.path,
                 remedy: "set TMPDIR to another directory")
             note("Creating a copy of \(cluster.metadata.name) in \(directory.path). \(source.text)\n")

@@ -81,7 +81,7 @@ struct DrillRunner: Sendable {
         let (source, kind) = (try DrillCopy.source(of: cluster), cluster.spec.runtime.kind)
         // On other runtimes, the controller's disk holds only the copy's backups and the database that is being restored.
         try DrillCopy.requireSpace(
-            for: source.sizeBytes, members: kind == .processes ? cluster.spec.replicas + 2 : 1,
+            for: source.sizeBytes, members: kind == .processes ? cluster.desiredReplicas + 2 : 1,
             free: freeBytes(at: self.directory), in: self.directory,
             remedy: "give the controller more disk space")
         if let names = cluster.spec.runtime.hosts?.names {

@@ -15,6 +15,26 @@ final class Credentials: Sendable {
     /// The uids of clusters without `spec.auth` for which no password is kept, so that none is looked for again.
     private let withoutFormerRoot = Mutex<Set<String>>([])
 
+    /// The credentials of external clusters, by uid.
+    private let external = Mutex<[String: Credentials]>([:])
+    private let isScoped: Bool
+
+    init(isScoped: Bool = false) {
+        self.isScoped = isScoped
+    }
+
+    /// Keeps an external cluster's credentials apart. Its spec can name any URL, including that of another cluster's member.
+    func scoped(to cluster: EtcdCluster) -> Credentials {
+        guard cluster.spec.external != nil, !self.isScoped else { return self }
+        return self.external.withLock { all in
+            let own = all[cluster.metadata.uid] ?? Credentials(isScoped: true)
+            all[cluster.metadata.uid] = own
+            return own
+        }
+    }
+
+    func forget(_ cluster: EtcdCluster) { self.external.withLock { $0[cluster.metadata.uid] = nil } }
+
     func lacksFormerRoot(_ uid: String) -> Bool { self.withoutFormerRoot.withLock { $0.contains(uid) } }
 
     func setLacksFormerRoot(_ isLacking: Bool, _ uid: String) {

@@ -19,7 +19,7 @@ extension LiveExecutor {
     public func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
-        try ClusterMode(cluster.status).check(action)
+        try ClusterMode(cluster.spec, cluster.status).check(action)
         do {
             if action == .deleteData || action == .forget { try await self.flushArchive(of: cluster, before: action) }
             if try await self.changeCertificates(action, of: cluster) { return .done }
@@ -31,7 +31,8 @@ extension LiveExecutor {
             }
             if action == .forget { try await self.releaseStore(of: cluster, places) }
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
-            return try await self.attempt(action, places, progress)
+            defer { if action == .forget { self.credentials.forget(cluster) } }
+            return try await self.scoped(to: cluster).attempt(action, on: cluster, places, progress)
         } catch let error as RuntimeError {
             throw ActionError(action: action.description, reason: error.reason, message: error.message)
         } catch let error as EtcdError {
@@ -46,7 +47,9 @@ extension LiveExecutor {
         }
     }
 
-    private func attempt(_ action: Action, _ places: ClusterPaths, _ report: @escaping Report) async throws -> Outcome {
+    private func attempt(
+        _ action: Action, on cluster: EtcdCluster, _ places: ClusterPaths, _ report: @escaping Report
+    ) async throws -> Outcome {
         switch action {
         case .provision(let members, let hosts, let security):
             guard places.cluster.runtime == .pods else {
@@ -81,7 +84,7 @@ extension LiveExecutor {
         case .discardStagedData:
             try await self.discardStagedData(places)
         case .proveSnapshot(let manifest, let level, _):
-            return .verified(try await self.verify(manifest, level, places, report))
+            return .verified(try await self.verify(manifest, level, of: cluster, report))
         case .resolveTarget(let question):
             return try await self.holdingBackups(of: places, and: question.from) {
                 .resolved(try await self.resolve(question, places, report))
@@ -101,7 +104,7 @@ extension LiveExecutor {
             self.metrics.forget(places.cluster)
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
-            try await self.runtime.release(places.cluster)
+            if places.external == nil { try await self.runtime.release(places.cluster) }
             self.listings.forget(places.cluster.uid)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
@@ -244,7 +247,11 @@ extension LiveExecutor {
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
     private func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         defer { self.listings.change(places.backups) }
-        if try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true { return }
+        if places.external == nil,
+            try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true
+        {
+            return
+        }
         let store = self.store(places.backups)
         let failure = Mutex<BackupError?>(BackupError(.unavailable, "\(places.backups.path): the store has not responded yet"))
         await self.listings.wait(atMost: .seconds(10)) {
@@ -272,7 +279,7 @@ extension LiveExecutor {
         let (places, names) = (ClusterPaths(cluster), Set(removed.map(\.name)))
         let listing = try await self.store(places.backups).claimed(by: places.snapshotOwner).list()
         let needed = listing.snapshots.filter { !names.contains($0.name) }.map(\.labels.clusterID)
-        let ids = requested.subtracting(needed + [cluster.status.clusterID ?? ""])
+        let ids = requested.subtracting(needed + [cluster.status.currentTimeline ?? ""])
         try await blocking { [buckets = self.buckets, disk = self.disk] in
             var root = ArchiveRoot(places.archives, disk: disk)
             if places.backups.isInBucket {
@@ -294,8 +301,14 @@ extension LiveExecutor {
         let own = try await store.list(of: places.snapshotOwner).snapshots
         if let done = own.first(where: { $0.name == name }) { return done }
         let connection = self.connect([endpoint])
+        // After a linearizable read, the member has the revision that an external cluster's archive began with.
+        if labels.externalClusterID != nil { _ = try await connection.range(RangeRequest(key: [0], keysOnly: true)) }
         // The stream does not name its cluster: the status on the same connection does.
         let status = try await connection.status()
+        let clusterID = String(status.header.clusterID, radix: 16)
+        guard labels.externalClusterID ?? clusterID == clusterID else {
+            throw EtcdError(.failedPrecondition, "\(endpoint) belongs to another cluster, \(clusterID)")
+        }
         try await store.requireSpace(for: status.dbSize)
         let batch = SnapshotBatch()
         var streaming = self.streaming(ofSnapshot: name, places)
@@ -303,7 +316,7 @@ extension LiveExecutor {
         let writer = try await store.begin(name, streaming: streaming)
         do {
             var labels = labels
-            labels.clusterID = String(status.header.clusterID, radix: 16)
+            if labels.externalClusterID == nil { labels.clusterID = clusterID }
             labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
             try await connection.snapshot { chunk in

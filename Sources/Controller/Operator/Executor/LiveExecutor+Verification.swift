@@ -12,14 +12,17 @@ internal import WALArchive
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
     func verify(
-        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ places: ClusterPaths, _ report: @escaping Report
+        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, of cluster: EtcdCluster, _ report: @escaping Report
     ) async throws -> SnapshotVerification {
+        let places = ClusterPaths(cluster)
         let path = try SnapshotLocation.parse(manifest.uri).path
         let disk = self.backupDisk(for: places, progress: Self.decoding(report))
         let (clock, directory) = (self.clock, places.cluster.dataDirectory)
         // Retention may remove other snapshots meanwhile, which this listing allows for.
         let listing: Result<SnapshotListing, any Error>
         do { listing = .success(try await self.store(places.backups).list()) } catch { listing = .failure(error) }
+        let snapshots = (try? listing.get().snapshots) ?? []
+        let hash = level == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()
             let progress = Self.progress(report)
@@ -38,7 +41,9 @@ extension LiveExecutor {
                 proof.result = error.code == .damaged ? .damaged : .unknown
                 proof.message = error.description
             }
-            if proof.result.isGood { Self.checkArchive(after: manifest, in: listing, level, places, disk, progress, &proof) }
+            if proof.result.isGood {
+                Self.checkArchive(after: manifest, in: listing, expecting: hash, level, places, disk, progress, &proof)
+            }
             proof.time = clock.now()
             return proof
         }
@@ -46,7 +51,8 @@ extension LiveExecutor {
 
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.
     private static func checkArchive(
-        after manifest: SnapshotManifest, in listing: Result<SnapshotListing, any Error>, _ level: VerificationSpec.Level,
+        after manifest: SnapshotManifest, in listing: Result<SnapshotListing, any Error>, expecting hash: MemberHash?,
+        _ level: VerificationSpec.Level,
         _ places: ClusterPaths, _ disk: any Disk, _ progress: ProgressReport?, _ proof: inout SnapshotVerification
     ) {
         do {
@@ -63,6 +69,12 @@ extension LiveExecutor {
                 after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk, progress: progress)
             proof.replayedRevision = replay?.revision
             proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
+            if let hash, let scratch, replay != nil, damaged.isEmpty,
+                let wrong = try ArchiveHashCheck.run(
+                    from: manifest, to: hash, in: source, scratch: "\(scratch.path)/data", disk: disk, progress: progress)
+            {
+                proof.damagedSegments = [DamagedSegment(wrong)]
+            }
             guard let missingIdentity else { return }
             guard places.identity == nil else { throw missingIdentity }
             proof.result = .bytesChecked

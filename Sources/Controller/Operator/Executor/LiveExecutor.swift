@@ -26,7 +26,7 @@ public struct LiveExecutor: ActionExecutor {
     let metrics: MetricsPoller
     let authorities: any CertificateAuthorities
     /// What to show members, by client URL; anew at each look at a cluster.
-    let credentials = Credentials()
+    var credentials = Credentials()
     let clock: any WallClock
     let disk: any Disk
     /// Reads the Secrets with identities; nil where there are none.
@@ -61,9 +61,30 @@ public struct LiveExecutor: ActionExecutor {
 
 extension LiveObserver {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        var observed = ObservedCluster()
         let beganAt = self.clock.now()
-        var places = ClusterPaths(cluster)
+        let places = ClusterPaths(cluster)
+        var observed =
+            if let external = places.external { await self.observeExternal(external, of: cluster) } else {
+                await self.observeMembers(of: cluster, places)
+            }
+        await self.observeSnapshots(places, &observed)
+        observed.archive = await self.archive(of: cluster, places, observed, beganAt)
+        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
+            let listings = self.archiveListings
+        {
+            let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
+            // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
+            let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
+            observed.archives =
+                observed.storeTrouble == nil && !isRestoring
+                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss, damaged: damaged)
+                : listings.lastListing(of: places, damaged: damaged)
+        }
+        return observed
+    }
+
+    private func observeMembers(of cluster: EtcdCluster, _ places: ClusterPaths) async -> ObservedCluster {
+        var (observed, places) = (ObservedCluster(), places)
         if self.wantsClients(of: cluster) { places.cluster.wantsClients = true }
         do {
             observed.processes = try await self.runtime.members(of: places.cluster)
@@ -91,19 +112,6 @@ extension LiveObserver {
         if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
         if let adoption { await self.addCompatibility(adoption, of: cluster, &observed) }
         await self.addClients(places.cluster, &observed)
-        await self.observeSnapshots(places, &observed)
-        observed.archive = await self.archive(of: cluster, places, observed, beganAt)
-        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
-            let listings = self.archiveListings
-        {
-            let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
-            // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
-            let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
-            observed.archives =
-                observed.storeTrouble == nil && !isRestoring
-                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss, damaged: damaged)
-                : listings.lastListing(of: places, damaged: damaged)
-        }
         return observed
     }
 
@@ -117,35 +125,45 @@ extension LiveObserver {
         if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
     }
 
-    /// Archives the leader's log, since the leader is the first to know what is committed.
     private func archive(
         of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp
     ) async -> ArchiveObservation? {
         guard let spec = cluster.spec.backup?.archive, observed.snapshots?.conflict == nil else {
             return await self.archives.state(of: cluster.storeKey, following: nil)
         }
+        var source = LogArchives.Source(
+            cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool,
+            bucket: places.isMirrored ? places.backups : nil, log: "", endpoints: [], maxLag: spec.maxLag,
+            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil, writer: places.snapshotOwner.writer)
+        source.encoding = places.encoding
+        let hasSource =
+            places.external == nil
+            ? await self.addLog(of: cluster, observed, observedAt, to: &source)
+            : self.addWatch(of: cluster, observed, to: &source)
+        return hasSource ? await self.archives.state(of: cluster.storeKey, following: source) : nil
+    }
+
+    /// Makes the archive read the WAL of the leader, which is the first to know what is committed. Returns false if no member
+    /// has a WAL.
+    private func addLog(
+        of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp, to source: inout LogArchives.Source
+    ) async -> Bool {
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         // Only a member with a process has a WAL that can be read.
         let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
         let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
         guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
-            return nil
+            return false
         }
         let isLeader = member.place.name == leader
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
-        let bucket = places.isMirrored ? places.backups : nil
-        var source = LogArchives.Source(
-            cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool, bucket: bucket,
-            log: "\(member.place.dataDirectory)/member/wal", endpoints: running.map(\.place.clientURL),
-            credentials: self.credentials[member.place.clientURL],
-            commit: said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) }
-                ?? stopped?.commit,
-            maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil,
-            writer: places.snapshotOwner.writer)
-        source.encoding = places.encoding
-        return await self.archives.state(of: cluster.storeKey, following: source)
+        source.log = "\(member.place.dataDirectory)/member/wal"
+        source.endpoints = running.map(\.place.clientURL)
+        source.credentials = self.credentials[member.place.clientURL]
+        source.commit =
+            said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit
+        return true
     }
 
     /// The stopped member of a deleted cluster that had got furthest, if this controller started after the members were
@@ -182,7 +200,8 @@ extension LiveObserver {
         await withTaskGroup(of: MemberProbe.self) { group in
             for process in running {
                 group.addTask {
-                    var probe = await self.probe(process.place.name, at: process.place.clientURL)
+                    let url = process.place.clientURL
+                    var probe = await self.connect([url], timeout: Self.probeTimeout).probe(process.place.name, at: url)
                     probe.provenAuthority = await self.provenAuthority(of: process, cluster, authorities)
                     return probe
                 }
@@ -190,32 +209,6 @@ extension LiveObserver {
             var probes: [MemberProbe] = []
             for await probe in group { probes.append(probe) }
             return probes.sorted { $0.name < $1.name }
-        }
-    }
-
-    private func probe(_ name: String, at endpoint: String) async -> MemberProbe {
-        let connection = self.connect([endpoint], timeout: Self.probeTimeout)
-        var probe = MemberProbe(name: name, status: nil)
-        probe.endpoint = endpoint
-        do {
-            probe.status = try await connection.status()
-        } catch {
-            probe.failure = error.description
-            probe.isRefusal = error.code == .unauthenticated || error.needsUser
-            probe.needsUser = error.needsUser
-            // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
-            if error.needsUser { probe.reachesQuorum = await Self.isAnswered(RangeRequest(key: [0]), connection) }
-        }
-        return probe
-    }
-
-    /// Whether a read is answered, be it with a refusal.
-    private static func isAnswered(_ read: RangeRequest, _ connection: MemberReader) async -> Bool {
-        do {
-            _ = try await connection.range(read)
-            return true
-        } catch {
-            return error.needsUser
         }
     }
 
@@ -283,7 +276,7 @@ extension KeptSnapshots {
         var oldest: [UInt64: UInt64] = [:]
         for snapshot in usable {
             guard let id = UInt64(snapshot.labels.clusterID, radix: 16) else { return nil }
-            oldest[id] = min(oldest[id] ?? .max, snapshot.contents.raftIndex)
+            oldest[id] = min(oldest[id] ?? .max, snapshot.lastEntry)
         }
         self.init(oldest: oldest, since: since)
         let all = (observed.snapshots?.snapshots ?? []) + (observed.snapshots?.others ?? [])

@@ -46,7 +46,7 @@ final class ArchiveListings: Sendable {
     func listing(
         of places: ClusterPaths, _ snapshots: [SnapshotManifest], loss: LostLog?, damaged: Set<String>
     ) async -> ArchiveListing {
-        let key = Key(root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.cluster.clusterID, loss: loss)
+        let key = Key(root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: loss)
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
         let isDue = self.entries.withLock { entries in
             if let entry = entries[uid] {

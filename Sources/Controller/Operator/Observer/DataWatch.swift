@@ -173,6 +173,22 @@ final class DataWatch: Sendable {
     }
 }
 
+extension DataWatch.Questions {
+    init(connect: @escaping @Sendable (_ endpoint: String) -> any EtcdConnection) {
+        self.init(
+            hash: { voter, revision in
+                let connection = connect(voter.endpoint)
+                return try? await connection.hashKV(HashKVRequest(revision: revision))
+            },
+            hasKeys: { voter, revision in
+                let connection = connect(voter.endpoint)
+                let request = RangeRequest(
+                    key: [0], rangeEnd: [0], limit: 1, revision: revision, serializable: true, keysOnly: true)
+                return (try? await connection.range(request)).map { !$0.kvs.isEmpty }
+            })
+    }
+}
+
 extension LiveExecutor {
     /// The same executor, which compares members' data too.
     public func comparingData() -> LiveExecutor {
@@ -184,18 +200,9 @@ extension LiveExecutor {
 
     /// Adds the results of the last comparisons, and begins those that are due.
     func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster) {
-        let questions = DataWatch.Questions(
-            hash: { voter, revision in
-                let connection = self.connect([voter.endpoint], timeout: DataWatch.timeout)
-                return try? await connection.hashKV(HashKVRequest(revision: revision))
-            },
-            hasKeys: { voter, revision in
-                let connection = self.connect([voter.endpoint], timeout: DataWatch.timeout)
-                let request = RangeRequest(
-                    key: [0], rangeEnd: [0], limit: 1, revision: revision, serializable: true, keysOnly: true)
-                return (try? await connection.range(request)).map { !$0.kvs.isEmpty }
-            })
+        let questions = DataWatch.Questions { self.connect([$0], timeout: DataWatch.timeout) }
         observed.comparison = self.dataWatch?.look(at: cluster, observed, questions)
+        guard observed.external == nil else { return }
         observed.migration = self.migrationWatch?.result(for: cluster.uid, observed, questions)
     }
 }

@@ -10,7 +10,7 @@ public import WALArchive
 /// The production observer. It has read-only access to runtimes and backup stores, so a plan writes no mark, archive or file.
 public struct LiveObserver: ClusterObserver {
     let runtime: any RuntimeReader
-    private let connector: any EtcdConnector
+    let connector: any EtcdConnector
     let store: @Sendable (BackupLocation) -> any SnapshotReader
     let listings: @Sendable (BackupLocation) -> RemoteListings
     let archives: any ArchiveReader
@@ -72,6 +72,7 @@ public struct LiveObserver: ClusterObserver {
     }
 
     public func engineRefusal(of cluster: EtcdCluster) async -> String? {
+        guard cluster.spec.external == nil else { return nil }
         do throws(RuntimeError) {
             try await self.runtime.checkEngine(of: ClusterPaths(cluster).cluster)
             return nil
@@ -106,7 +107,7 @@ public struct LiveObserver: ClusterObserver {
 struct MemberReader: Sendable {
     private let connection: any EtcdConnection
 
-    fileprivate init(connection: any EtcdConnection) {
+    init(connection: any EtcdConnection) {
         self.connection = connection
     }
 
@@ -117,6 +118,31 @@ struct MemberReader: Sendable {
     func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse { try await self.connection.range(request) }
     func isAuthEnabled() async throws(EtcdError) -> Bool { try await self.connection.isAuthEnabled() }
     func alarms() async throws(EtcdError) -> [AlarmMember] { try await self.connection.alarm(AlarmRequest()).alarms }
+
+    func probe(_ name: String, at endpoint: String) async -> MemberProbe {
+        var probe = MemberProbe(name: name, status: nil)
+        probe.endpoint = endpoint
+        do {
+            probe.status = try await self.status()
+        } catch {
+            probe.failure = error.description
+            probe.isRefusal = error.code == .unauthenticated || error.needsUser
+            probe.needsUser = error.needsUser
+            // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
+            if error.needsUser { probe.reachesQuorum = await self.isAnswered(RangeRequest(key: [0])) }
+        }
+        return probe
+    }
+
+    /// Whether a read is answered, be it with a refusal.
+    private func isAnswered(_ read: RangeRequest) async -> Bool {
+        do {
+            _ = try await self.range(read)
+            return true
+        } catch {
+            return error.needsUser
+        }
+    }
 }
 
 /// Tells the state of clusters' archives.
@@ -148,7 +174,9 @@ extension LiveExecutor {
     /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var unsynchronized: String?
-        do { try await self.authorities.synchronize(cluster) } catch { unsynchronized = error.message }
+        do { if cluster.spec.external == nil { try await self.authorities.synchronize(cluster) } } catch {
+            unsynchronized = error.message
+        }
         let paths = ClusterPaths(cluster)
         if paths.formerSpool != nil, cluster.spec.backup?.archive != nil, !self.archives.isFollowing(cluster.storeKey) {
             // If this fails, the archive continues from the bucket, as on a new host.
@@ -162,13 +190,13 @@ extension LiveExecutor {
         let place = paths.cluster
         observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
         observed.hasIdentityMismatch = await self.observeIdentityMismatch(paths)
-        observed.metrics = self.metrics.look(at: observed.members, of: place) { self.credentials[$0] }
+        observed.metrics = self.metrics.look(at: observed.members, of: place) { self.credentials.scoped(to: cluster)[$0] }
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)
         }
-        self.compareData(of: place, &observed)
+        self.scoped(to: cluster).compareData(of: place, &observed)
         return observed
     }
 

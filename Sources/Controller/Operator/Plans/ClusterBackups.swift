@@ -17,7 +17,7 @@ extension ClusterPlans {
             return BackupAccount.report(input)
         }
         let places = ClusterPaths(input.cluster)
-        let source = places.backupSource(snapshots, current: cluster.status.clusterID)
+        let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
         let found = try await blocking {

@@ -9,11 +9,12 @@ internal import Recovery
 public import Resources
 internal import Runtimes
 internal import Synchronization
+internal import WALArchive
 
 extension LiveExecutor: KeyUndeleter {
     public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
-            let work = UndeleteWork(executor: self, order: order, cluster: cluster) { stream.yield($0) }
+            let work = UndeleteWork(executor: self.scoped(to: cluster), order: order, cluster: cluster) { stream.yield($0) }
             let task = Task {
                 await self.holdingBackups(of: ClusterPaths(cluster), and: order.from) { await work.run() }
                 stream.finish()
@@ -110,12 +111,15 @@ private struct UndeleteWork: Sendable {
         let connection = self.executor.connect([first])
         // The member answers this when it has all that was acknowledged before.
         _ = try await connection.range(RangeRequest(key: [0], keysOnly: true))
-        let status = try await connection.status()
+        var status = try await connection.status()
+        if status.dbSizeQuota == 0, observed.external != nil {
+            status.dbSizeQuota = observed.metrics.values.compactMap(\.quotaBytes).min().flatMap { Int64(exactly: $0) } ?? 0
+        }
         try self.checkRoom(for: status.dbSize)
         let path = "\(scratch.path)/now.snapshot"
         let file = ReceivedFile(try self.disk.open(path, .createNew))
         let pace = Pace(self.executor.clock)
-        try await connection.snapshot { chunk in
+        try await connection.snapshot { [status] chunk in
             let done = try await file.append(chunk.blob)
             if pace.isDue { self.tell([.progress("Reading the cluster", done: done, total: status.dbSize)]) }
         }
@@ -152,9 +156,12 @@ private struct UndeleteWork: Sendable {
                 try Undeletion.fromHistory(asked, of: source.snapshot, disk: disk, progress: progress)
             }
             if let found { return found }
-            if self.order.target != .latest { try await self.awaitArchive(reaching: source.status.raftIndex) }
+            let last =
+                self.cluster.spec.external == nil ? source.status.raftIndex : UInt64(clamping: source.status.header.revision)
+            if self.order.target != .latest { try await self.awaitArchive(reaching: last) }
         }
-        let (sources, backups) = try await self.backups(of: String(source.status.header.clusterID, radix: 16))
+        let timeline = self.cluster.status.timelineID ?? String(source.status.header.clusterID, radix: 16)
+        let (sources, backups) = try await self.backups(of: timeline)
         return try await blocking {
             try Undeletion.fromBackups(
                 asked, of: source.snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
@@ -162,11 +169,18 @@ private struct UndeleteWork: Sendable {
         }
     }
 
+    /// Observing tells the archiver a member's commit index. For an external cluster it could restore an outdated timeline.
+    private func archive() async -> ArchiveObservation? {
+        self.cluster.spec.external == nil
+            ? await self.executor.observe(self.cluster).archive
+            : await self.executor.archives.observation(of: self.cluster.storeKey)
+    }
+
     /// Waits until the archive has what the cluster has, but not for long.
     private func awaitArchive(reaching index: UInt64) async throws {
         let start = self.executor.clock.uptime()
         var isTold = false
-        while let archive = await self.executor.observe(self.cluster).archive {
+        while let archive = await self.archive() {
             // What has not arrived in a bucket is read here.
             let last = (archive.spool?.position ?? archive.position).index
             guard last < index else { return }
@@ -198,7 +212,9 @@ private struct UndeleteWork: Sendable {
                     message:
                         "there is no snapshot yet; choose a point in time with --before-delete, --to-revision or --to-time")
             }
-            let own = listing.snapshots.filter { self.order.target == .latest || $0.labels.clusterID == clusterID }
+            // A gap begins a new timeline of an external cluster, whose keys may have been deleted before it.
+            let usesAll = self.order.target == .latest || self.cluster.spec.external != nil
+            let own = listing.snapshots.filter { usesAll || $0.labels.clusterID == clusterID }
             backups = places.backupSource(own, current: clusterID)
             backups.results = self.cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
             backups.skipsDamagedSnapshots = true
@@ -238,8 +254,8 @@ private struct UndeleteWork: Sendable {
         guard !capacity.holds(found.missing.map { $0.size + $0.key.count }) else { return }
         throw Self.refusal(
             "nothing was written: with these keys the database (\(status.dbSize >> 20) MiB) may reach its quota of "
-                + "\(quota >> 20) MiB, and would then refuse all writes. Raise spec.storage.quota, or restore fewer keys "
-                + "with a longer --prefix")
+                + "\(quota >> 20) MiB, and would then refuse all writes. Raise \(self.cluster.spec.quotaSetting), or restore "
+                + "fewer keys with a longer --prefix")
     }
 
     private func write(_ found: Undeletion, to endpoints: [String]) async throws {

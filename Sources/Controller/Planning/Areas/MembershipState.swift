@@ -8,6 +8,7 @@ struct MembershipState: AreaState {
     var operation: Operation?
     var phase: ClusterPhase
     var clusterID: String?
+    var timelineID: String?
     var token: String?
     var members: [MemberStatus]
     var revision: Int64
@@ -28,6 +29,7 @@ struct MembershipState: AreaState {
         self.operation = all.operation
         self.phase = all.status.phase
         self.clusterID = all.status.clusterID
+        self.timelineID = all.status.timelineID
         self.token = all.status.token
         self.members = all.status.members
         self.revision = all.status.revision
@@ -49,6 +51,7 @@ struct MembershipState: AreaState {
         all.operation = self.operation
         all.status.phase = self.phase
         all.status.clusterID = self.clusterID
+        all.status.timelineID = self.timelineID
         all.status.token = self.token
         all.status.members = self.members
         all.status.revision = self.revision

@@ -64,6 +64,8 @@ package struct RuleContext<State> {
     var cluster: EtcdCluster { self.input.cluster }
     var spec: EtcdClusterSpec { self.input.cluster.spec }
     var name: String { self.input.cluster.metadata.name }
+    /// See ``EtcdCluster/desiredReplicas``.
+    var desiredReplicas: Int { self.spec.external == nil ? self.spec.replicas : max(1, self.view.voters.count) }
 
     // MARK: Turns
 
@@ -235,6 +237,16 @@ extension DecisionBuilder {
 // MARK: Calls between areas
 
 extension MembershipRules {
+    /// Called when an external cluster begins a timeline, whose revisions may be lower than earlier ones.
+    mutating func beginBackupTimeline() {
+        self.enter(BackupState.self) { $0.state.beginTimeline() }
+        self.enter(MaintenanceState.self) {
+            $0.state.maintenance.lastCompactedRevision = 0
+            $0.state.samples = []
+        }
+        self.all.memory.compaction = nil
+    }
+
     mutating func restoreTrust() -> RuleResult? { self.enter(SecurityState.self) { $0.restoreTrust() } }
     mutating func waitForRootPassword() -> RuleResult? { self.enter(SecurityState.self) { $0.waitForRootPassword() } }
     mutating func requestAutomaticRestore() -> RuleResult? { self.enter(RestoreState.self) { $0.requestAutomaticRestore() } }

@@ -36,7 +36,8 @@ extension DecisionBuilder {
             return name == self.finalSnapshotName(at: labels.takenAt) && self.spec.deletionPolicy == .snapshotThenDelete
         }
         switch action {
-        case .takeSnapshot(let name, _, _):
+        case .takeSnapshot(let name, let labels, _):
+            guard labels.externalClusterID == nil || labels.clusterID == self.status.timelineID else { return false }
             return self.restoration == nil && self.ownsStore
                 && self.input.requests.snapshots.contains { $0.metadata.name == name }
         case .proveSnapshot(_, _, let request):

@@ -29,7 +29,7 @@ extension Conditions {
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
         if let operation {
-            let ready = "\(self.status.readyReplicas) of \(self.builder.spec.replicas) members are ready."
+            let ready = "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready."
             return self.make(
                 "Progressing", .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
         }
@@ -59,7 +59,7 @@ extension Conditions {
 
     /// How many members are ready where that is not as the spec says, and what is the matter with the others.
     private var lack: String? {
-        let (ready, wanted) = (self.status.readyReplicas, self.builder.spec.replicas)
+        let (ready, wanted) = (self.status.readyReplicas, self.builder.desiredReplicas)
         guard ready != wanted || self.status.members.count != wanted else { return nil }
         var groups: [(message: String, names: [String])] = []
         for member in self.status.members where member.state != .ready {
@@ -84,6 +84,9 @@ extension Conditions {
             return process.lastOutput.map { "its pod is not running yet: \($0)" } ?? "its pod is not running yet"
         }
         if view.isUnreachable { return self.builder.unreachable(member.host) }
+        if view.externalEndpoint != nil {
+            return view.response == nil ? "unreachable" : view.isHealthy ? "a learner" : "without a leader"
+        }
         if view.isAdopted {
             return view.isHealthy ? "of the adopted cluster, and leaving" : "of the adopted cluster, and unresponsive"
         }

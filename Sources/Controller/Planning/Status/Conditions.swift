@@ -13,7 +13,7 @@ struct Conditions {
     let why: String
 
     func all() -> [Condition] {
-        let details = self.details()
+        let details = self.builder.spec.external == nil ? self.details() : self.externalDetails()
         return self.summary(of: details) + details
     }
 
@@ -45,7 +45,7 @@ struct Conditions {
             observedGeneration: self.builder.cluster.metadata.generation, lastTransitionTime: since ?? self.builder.now)
     }
 
-    private func available() -> Condition {
+    func available() -> Condition {
         if self.isBlind { return self.make("Available", .unknown, "RuntimeUnreadable", self.why) }
         if self.view.isServing {
             let alarms = self.builder.input.observed.alarms ?? []
@@ -72,7 +72,7 @@ struct Conditions {
     }
 
     /// What was said of the quorum, while a silence is too short to say anything else.
-    private func kept(_ type: String) -> Condition? {
+    func kept(_ type: String) -> Condition? {
         guard self.builder.isLossPassing else { return nil }
         return self.builder.cluster.status.conditions.first { $0.type == type && $0.status == .true }
     }
@@ -85,7 +85,7 @@ struct Conditions {
         }
     }
 
-    private func degraded() -> Condition {
+    func degraded() -> Condition {
         if self.isBlind { return self.make("Degraded", .unknown, "RuntimeUnreadable", self.why) }
         let sick = self.status.members.filter { $0.state == .unhealthy }
         if !sick.isEmpty {
@@ -97,10 +97,10 @@ struct Conditions {
             return self.make("Degraded", .true, "UnhealthyMembers", names.joined(separator: "; "))
         }
         if let failure = self.failure { return self.make("Degraded", .true, failure.reason, failure.message) }
-        if self.status.readyReplicas < self.builder.spec.replicas {
+        if self.status.readyReplicas < self.builder.desiredReplicas {
             return self.make(
                 "Degraded", .true, "TooFewMembers",
-                "\(self.status.readyReplicas) of \(self.builder.spec.replicas) members are ready.")
+                "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready.")
         }
         return self.make("Degraded", .false, "Healthy", "Every member is healthy.")
     }
@@ -111,7 +111,7 @@ struct Conditions {
         return self.status.blocked.first { $0.action == "Start \(name)" }?.reason
     }
 
-    private func quorate() -> Condition {
+    func quorate() -> Condition {
         if self.isBlind { return self.make("Quorate", .unknown, "RuntimeUnreadable", self.why) }
         if self.view.isServing {
             let following = self.view.voters.count(where: \.isHealthy)
@@ -127,7 +127,7 @@ struct Conditions {
         return self.make("Quorate", .false, "QuorumLost", self.why)
     }
 
-    private func backupReady() -> Condition {
+    func backupReady() -> Condition {
         if let problem = self.builder.ownershipProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
@@ -201,8 +201,8 @@ struct Conditions {
         return due
     }
 
-    private func certificateExpiry() -> Condition {
-        guard self.builder.spec.tls != nil else {
+    func certificateExpiry() -> Condition {
+        guard self.builder.spec.tls != nil || self.status.tls != nil else {
             return self.make("CertificateExpiry", .false, "NoCertificates", "The cluster uses plaintext.")
         }
         if let problem = self.builder.certificateProblem {
@@ -214,7 +214,7 @@ struct Conditions {
         return self.make("CertificateExpiry", .false, "Valid", "The first certificate expires at \(end).")
     }
 
-    private func schedulesReady() -> Condition {
+    func schedulesReady() -> Condition {
         let unknown = self.builder.unknownZones
         guard !unknown.isEmpty else { return self.make("SchedulesReady", .true, "SchedulesReady", "") }
         return self.make(
@@ -222,7 +222,7 @@ struct Conditions {
             "This host does not have \(unknown.joined(separator: " and ")), so that schedule does not run.")
     }
 
-    private func alarmsActive() -> Condition {
+    func alarmsActive() -> Condition {
         guard let alarms = self.builder.input.observed.alarms else {
             return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members' alarms could not be read.")
         }
@@ -237,7 +237,7 @@ struct Conditions {
             : self.make("AlarmsActive", .true, "AlarmRaised", message.joined(separator: "; "))
     }
 
-    private func clusterIDMismatch() -> Condition {
+    func clusterIDMismatch() -> Condition {
         guard let expected = self.status.clusterID else { return self.make("ClusterIDMismatch", .unknown, "NoClusterID", "") }
         guard self.builder.input.observed.probes.contains(where: { $0.status != nil }) else {
             return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster ID.")
@@ -270,14 +270,14 @@ struct Conditions {
         return self.make("Recovering", .false, "NotNeeded", "")
     }
 
-    private func paused() -> Condition {
+    func paused() -> Condition {
         self.builder.spec.paused
             ? self.make("Paused", .true, "SpecPaused", "To continue, run: quorate resume \(self.builder.name)")
             : self.make("Paused", .false, "NotPaused", "")
     }
 
     /// Whether the cluster is as its file has it; nil for one that no file has.
-    private func synced() -> Condition? {
+    func synced() -> Condition? {
         let cluster = self.builder.cluster
         if let refusal = cluster.metadata.annotations[SpecRefusal.annotation] {
             return self.make("Synced", .false, "SpecRefused", refusal)

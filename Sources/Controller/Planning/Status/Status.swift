@@ -56,7 +56,7 @@ extension DecisionBuilder {
         self.membership { $0.reportRelease(status.members) }
         status.leader = self.view.isQuorate ? self.view.leader : nil
         status.readyReplicas = status.members.count { $0.state == .ready }
-        status.selector = self.spec.runtime.kubernetes == nil ? nil : self.cluster.podSelector
+        status.selector = self.spec.runtime.kubernetes == nil || self.spec.external != nil ? nil : self.cluster.podSelector
 
         status.blocked = self.blocked
         status.phase = self.phase(status)
@@ -88,7 +88,7 @@ extension DecisionBuilder {
         }
         if self.operation?.type == .restore { return .recovering }
         let isLost = self.status.phase == .quorumLost && self.withheld == nil
-        if status.clusterID == nil { return isLost ? .quorumLost : .creating }
+        if status.clusterID == nil { return isLost ? .quorumLost : self.spec.external == nil ? .creating : .pending }
         if !self.view.isServing { return isLost ? .quorumLost : .degraded }
         if self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) ?? false { return .noSpace }
         if self.awaitsAuthentication { return self.cluster.status.phase == .creating ? .creating : .degraded }
@@ -96,7 +96,7 @@ extension DecisionBuilder {
         case .scaleUp, .scaleDown, .replace: return .scaling
         default: break
         }
-        return status.readyReplicas == self.spec.replicas ? .running : .degraded
+        return status.readyReplicas == self.desiredReplicas ? .running : .degraded
     }
 
     private func memberStatuses() -> [MemberStatus] {
@@ -161,7 +161,7 @@ extension DecisionBuilder {
         if view.isHealthy { return view.isLearner ? .learner : .ready }
         if view.isLearner { return .learner }
         let wasReady = view.previous?.state == .ready || view.previous?.state == .unhealthy
-        return wasReady ? .unhealthy : .starting
+        return wasReady || view.isUnmanaged ? .unhealthy : .starting
     }
 
     private func role(of view: MemberView) -> String {

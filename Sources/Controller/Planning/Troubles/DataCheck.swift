@@ -75,12 +75,13 @@ extension TroubleKind {
                     members: found.members, value: 0)
             case .differ(let ids):
                 let members = input.names(of: ids)
+                let remedy = input.cluster.spec.external == nil ? "Quorate replaces" : "Replace"
                 let names = MetricText.list(members)
                 return FoundTrouble(
                     reason: "DiffersFromMajority",
                     message: "\(names) \(members.count == 1 ? "has" : "have") different data from the majority at "
-                        + "revision \(revision), most likely because of faulty memory or a faulty disk. Quorate "
-                        + "replaces \(members.count == 1 ? "it" : "them one at a time"). Test that host's memory and "
+                        + "revision \(revision), most likely because of faulty memory or a faulty disk. "
+                        + "\(remedy) \(members.count == 1 ? "it" : "them one at a time"). Test that host's memory and "
                         + "disk",
                     members: members, value: Double(members.count))
             case .split:

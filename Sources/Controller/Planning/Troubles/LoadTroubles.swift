@@ -22,8 +22,8 @@ extension TroubleKind {
                 reason: "FrequentElections",
                 message: "The leader changed \(MetricText.whole(worst.value)) times in 15 minutes, and neither the "
                     + "disks nor the network are slow. Members may lack CPU, or are being restarted. Check their "
-                    + "logs: quorate logs "
-                    + view.input.cluster.metadata.name,
+                    + "logs"
+                    + (view.input.cluster.spec.external == nil ? ": quorate logs \(view.input.cluster.metadata.name)" : ""),
                 members: [], value: worst.value)
         })
 

@@ -16,8 +16,15 @@ public struct MetricsHistory: Sendable, Hashable {
 
     /// Oldest first, each with a later time than the one before.
     public private(set) var samples: [MemberMetrics] = []
+    /// Whether it covers only the seconds of one diagnosis. A value then counts although it has not held for minutes.
+    private(set) var isSpotCheck = false
 
     public init() {}
+
+    init(spotCheck samples: [MemberMetrics]) {
+        self.samples = samples
+        self.isSpotCheck = true
+    }
 
     /// Of samples in any order.
     public init(_ samples: some Sequence<MemberMetrics>) {

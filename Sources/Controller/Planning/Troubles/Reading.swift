@@ -29,23 +29,36 @@ extension MetricsHistory {
     ///   several: more than a quarter of them must be slow, and of a few more than half.
     func percentile(_ metric: (MemberMetrics) -> Distribution?, isSmooth: Bool = false) -> Reading {
         guard let points = self.points(metric) else { return .missing }
-        guard let middle = points.middle, let first = points.first, let recent = points.last.since(middle),
-            let earlier = middle.since(first)
-        else { return .early }
-        let times = [recent, earlier].map { part in
+        let parts: [Distribution]
+        if self.isSpotCheck {
+            // With few samples during the check, those since the member started are used.
+            let recent = self.samples.first.flatMap(metric).flatMap(points.last.since)
+            parts = [recent.flatMap { $0.count >= Self.leastCount * 4 ? $0 : nil } ?? points.last]
+        } else {
+            guard let middle = points.middle, let first = points.first, let recent = points.last.since(middle),
+                let earlier = middle.since(first)
+            else { return .early }
+            parts = [recent, earlier]
+        }
+        let times = parts.map { part in
             if isSmooth {
                 let passing = (part.count / (part.count < 12 ? 2 : 4)).rounded(.down)
                 return part.without(slowest: passing).quantile(0.99) ?? 0
             }
             return part.count < Self.leastCount ? 0 : part.without(slowest: Self.accidents).quantile(0.99) ?? 0
         }
-        return .held(low: min(times[0], times[1]), high: max(times[0], times[1]))
+        return .held(low: times.min() ?? 0, high: times.max() ?? 0)
     }
 
     /// How much a counter rises in a minute.
     func rate(_ metric: (MemberMetrics) -> Double?) -> Reading {
         guard let points = self.points({ sample in metric(sample).map { (time: sample.time, count: $0) } }) else {
             return .missing
+        }
+        if self.isSpotCheck, let first = self.known(metric).first {
+            // One burst in a few seconds must not pass for a steady rate.
+            let rate = max(0, points.last.count - first.value) / max(15, (points.last.time - first.time).inSeconds) * 60
+            return .held(low: rate, high: rate)
         }
         guard let middle = points.middle, let first = points.first, points.last.count >= middle.count,
             middle.count >= first.count
@@ -59,7 +72,8 @@ extension MetricsHistory {
     func level(_ metric: (MemberMetrics) -> Double?) -> Reading {
         let known = self.known(metric)
         guard let last = known.last else { return .missing }
-        guard let begin = known.lastIndex(where: { last.time - $0.time >= Self.readingSpan }) else { return .early }
+        let begin = self.isSpotCheck ? 0 : known.lastIndex { last.time - $0.time >= Self.readingSpan }
+        guard let begin else { return .early }
         let values = known[begin...].map(\.value)
         return .held(low: values.min() ?? last.value, high: values.max() ?? last.value)
     }

@@ -79,7 +79,7 @@ extension TroubleView {
 
     private var sharesDisk: Bool {
         let runtime = self.input.cluster.spec.runtime
-        return runtime.kind == .processes && self.values.count > 1
+        return runtime.kind == .processes && self.input.cluster.spec.external == nil && self.values.count > 1
     }
 
     private func whereabouts(of member: String) -> String {
@@ -146,7 +146,7 @@ extension MetricsHistory {
     }
 
     /// etcd tells a mean of its probes twice in half a minute, and no more.
-    fileprivate func roundTrip(to peer: String) -> Reading { self.percentile({ $0.roundTrips[peer] }, isSmooth: true) }
+    func roundTrip(to peer: String) -> Reading { self.percentile({ $0.roundTrips[peer] }, isSmooth: true) }
 }
 
 extension String {

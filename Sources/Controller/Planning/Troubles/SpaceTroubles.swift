@@ -13,7 +13,9 @@ extension TroubleKind {
             let (name, now) = (view.input.cluster.metadata.name, view.input.now)
             // Then the database is full, and that is told.
             if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
-            let next = "Delete unused keys, or raise spec.storage.quota. quorate describe ec \(name) shows the sizes"
+            let spec = view.input.cluster.spec
+            let hint = spec.external == nil ? ". quorate describe ec \(name) shows the sizes" : ""
+            let next = "Delete unused keys, or raise \(spec.quotaSetting)\(hint)"
             let fragmented = Self.fragmented.detect(view.input)?.members ?? []
             // As in etcd's own alert.
             let near = view.values.filter { $0.value >= (view.wasTrue ? 0.9 : 0.95) && !fragmented.contains($0.member) }

@@ -98,6 +98,9 @@ extension TroubleKind {
         .slowLog, .slowCommits, .slowNetwork, .leaderUnstable, .overloaded, .largeDatabase, .fragmented, .diskFilling,
         .logGrowing, .memberDiffers,
     ]
+
+    /// The kinds that need no access to the members' hosts.
+    static let ofExternalClusters = all.filter { ![diskFilling.type, logGrowing.type].contains($0.type) }
 }
 
 /// An input as one kind sees it.

@@ -5,7 +5,7 @@ extension EtcdCluster: ShownResource {
             "Ready", "Ready members, out of the desired number.",
             printed: PrinterColumn("integer", ".status.readyReplicas")
         ) { cluster, _ in
-            let (ready, wanted) = (cluster.status.readyReplicas, cluster.spec.replicas)
+            let (ready, wanted) = (cluster.status.readyReplicas, cluster.desiredReplicas)
             return .word("\(ready)/\(wanted)", ready == wanted ? nil : .notice)
         },
         Row(

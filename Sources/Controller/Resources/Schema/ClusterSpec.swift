@@ -30,18 +30,22 @@ extension EtcdClusterSpec: Fielded {
         list.field(
             "bootstrap", &self.bootstrap, .object,
             "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt.")
+        list.field(
+            "external", &self.external, .object,
+            "A cluster that something else runs, which is backed up and monitored through its client API.")
         list.field("paused", &self.paused, .bool, "While true, the controller observes the cluster and changes nothing.")
         list.field(
             "deletionPolicy", &self.deletionPolicy, .choice,
             "What happens to the members' data when the cluster is deleted. Retain keeps it, and "
                 + "SnapshotThenDelete takes a final snapshot first.")
+        self.checkExternal(&list)
         list.rule(
             "runtime", "tls",
-            message: self.runtime.hosts != nil && self.tls == nil
+            message: self.runtime.hosts != nil && self.tls == nil && self.external == nil
                 ? "members on several hosts require TLS: add tls: {} to the spec" : nil)
         list.warning(
             "runtime", "tls",
-            message: self.runtime.kubernetes != nil && self.tls == nil
+            message: self.runtime.kubernetes != nil && self.tls == nil && self.external == nil
                 ? "any pod that can reach the members can read and write their keys: add tls: {} to the spec" : nil)
         list.warning(
             "auth", "tls",

@@ -11,6 +11,8 @@ extension EtcdClusterStatus: Fielded {
             "phase", &self.phase, .choice(unknown: .pending),
             "Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused or Deleting.")
         list.field("clusterID", &self.clusterID, .text, "The etcd cluster ID, in hexadecimal.")
+        list.field(
+            "timelineID", &self.timelineID, .text, "For an external cluster, the ID that its new backups are stored under.")
         list.field("token", &self.token, .text, "The current initial cluster token.")
         list.field("leader", &self.leader, .text, "The name of the leader.")
         list.field("readyReplicas", &self.readyReplicas, .integer, "The number of healthy voting members.")

@@ -41,6 +41,8 @@ actor Machine {
     var places: [String: Place] = [:]
     var movedAside: [RemovedData] = []
     var clients = ClusterClients()
+    /// How many of the controller's requests could have changed a cluster.
+    private(set) var changeRequests = 0
     /// How many places, processes and moves there were: each gets a number of its own.
     var count = 0
     private var lastCall = 1 << 40
@@ -84,6 +86,11 @@ actor Machine {
 
     /// Asks the first of the members that is there, and waits for its answer.
     func call(_ endpoints: [String], _ request: ClientRequest, timeout: Duration) throws(EtcdError) -> [UInt8] {
+        switch request {
+        case .range, .memberList, .hashKV: break
+        case .alarm(let alarm) where alarm.action == .get: break
+        default: self.changeRequests += 1
+        }
         for endpoint in endpoints {
             guard let member = self.member(at: endpoint) else { continue }
             switch self.ask(member, request, timeout: timeout) {

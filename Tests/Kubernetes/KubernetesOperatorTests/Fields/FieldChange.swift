@@ -107,6 +107,7 @@ struct FieldChange {
             Self("deletionPolicy", "Delete", .model(.deleted)),
             Self("bootstrap.mode", "Auto", .model(.recreated), given: scheduled),
             Self("bootstrap.restore", "{from: /backups}", isWhole: true),
+            Self("external", "{endpoints: ['http://127.0.0.1:2379']}", given: "tls: null", isWhole: true),
             Self("bootstrap.adopt", "{endpoints: ['http://127.0.0.1:2379']}", isWhole: true),
         ]
         + changes(

@@ -94,7 +94,9 @@ struct SpecFieldTests {
     private static func cluster(_ runtime: String, _ patches: [String]) -> EtcdCluster? {
         func merge(_ base: Node?, _ patch: Node) -> Node {
             guard var mapping = base?.mapping, let changes = patch.mapping else { return patch }
-            for entry in changes.entries { mapping[entry.key] = merge(mapping[entry.key], entry.value) }
+            for entry in changes.entries {
+                mapping[entry.key] = entry.value.isNull ? nil : merge(mapping[entry.key], entry.value)
+            }
             return .mapping(mapping)
         }
         let header = "apiVersion: quorate.dev/v1alpha1\nkind: EtcdCluster\nmetadata: {name: orders}"

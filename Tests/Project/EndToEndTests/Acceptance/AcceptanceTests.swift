@@ -6,7 +6,7 @@ extension EndToEnd {
     /// Runs ``Story``. Each runtime has a suite, because `scripts/suites` runs suites side by side.
     @Suite struct AcceptanceTests {
         static func configurations(_ runtime: StoryConfiguration.Runtime) -> [StoryConfiguration] {
-            let all = StoryConfiguration.all
+            let all = StoryConfiguration.all + StoryConfiguration.external
             let named = ProcessInfo.processInfo.environment["QUORATE_STORY"].map { name in all.filter { "\($0)" == name } }
             return (named ?? (isLongRun ? all : Array(all.prefix(2)))).filter { $0.runtime == runtime }
         }
@@ -14,7 +14,7 @@ extension EndToEnd {
         @Test("The configurations cover every pair of choices", arguments: StoryConfiguration.Option.allCases)
         func pairs(option: StoryConfiguration.Option) {
             let all = StoryConfiguration.all
-            for runtime in StoryConfiguration.Runtime.allCases {
+            for runtime in StoryConfiguration.Runtime.allCases where runtime != .external {
                 #expect(Set(all.filter { $0.runtime == runtime }.map { $0.has(option) }).count == 2, "\(runtime)")
             }
             for other in StoryConfiguration.Option.allCases where other != option {
@@ -40,6 +40,13 @@ extension EndToEnd {
             @Test(arguments: AcceptanceTests.configurations(.pods))
             func story(configuration: StoryConfiguration) async throws {
                 try await Story.run(configuration) { try PodDeployment($0) }
+            }
+        }
+
+        @Suite(.enabled(if: SeaweedFS.isEnabled)) struct OnExternalClusters {
+            @Test(arguments: AcceptanceTests.configurations(.external))
+            func story(configuration: StoryConfiguration) async throws {
+                try await Story.run(configuration) { try ExternalDeployment($0) }
             }
         }
 

@@ -40,8 +40,8 @@ extension Story {
     /// Both ends of the recovery window can be restored from the store alone, with the writes that the ledger has for them.
     private func checkBackups(through write: WriteLedger.Write) async throws {
         let (report, latest) = try await self.waitUntilBackedUp(write.acknowledgedAt)
-        try #require(report.damaged == [] && report.others == [])
-        try #require(report.newestCommand?.contains(" -n \(Workspace.namespace) ") == true)
+        try #require(report.damaged == [] && report.others.isEmpty == (self.supersedes == nil))
+        try #require(report.newestCommand?.contains(self.external == nil ? " -n \(Workspace.namespace) " : " --from ") == true)
         // A new object has no window until the reconciler has listed the archive, which `backups` does for itself.
         let backup = try await self.wait(until: "the status has a recovery window") { $0.status.backup.recoveryWindow != nil }
             .status.backup
@@ -81,12 +81,13 @@ extension Story {
 
     /// Runs a command that reads the store without the controller.
     @discardableResult
-    func readStore(_ arguments: [String]) async throws -> String {
+    func readStore(_ arguments: [String], storeFlag: String = "") async throws -> String {
         let command = ["quorate"] + arguments + ["--identity", self.workspace.identityFile]
-        guard let bucket else { return try await self.workspace.run(command + [self.storeDirectory]) }
+        guard let bucket else { return try await self.workspace.run(command + [storeFlag + self.storeDirectory]) }
         let variables = [
             "AWS_ENDPOINT_URL_S3=\(bucket.localEndpoint)", "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=testsecret",
         ]
-        return try await self.workspace.run(variables + command + ["s3://\(StoryBucket.name)/\(StoryBucket.prefix)"])
+        return try await self.workspace.run(
+            variables + command + ["\(storeFlag)s3://\(StoryBucket.name)/\(StoryBucket.prefix)"])
     }
 }

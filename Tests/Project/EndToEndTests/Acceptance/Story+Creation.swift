@@ -23,6 +23,7 @@ extension Story {
         try await self.apply()
         _ = try await poll(every: Self.interval, "the controller has the cluster") { try? await self.cluster() }
         try await self.waitUntilReady()
+        if let external { self.clients.use(external.credentials) }
         if self.configuration.usesTLS {
             let directory = "\(self.workspace.home)/tls"
             try await self.quorate("certificates", "client", Workspace.cluster, "--output", directory)

@@ -21,6 +21,9 @@ final class Story {
     var replicas = 3
     var keepLast = 1000
     var maintenance = "{}"
+    var supersedes: String?
+
+    var external: ExternalDeployment? { self.deployment as? ExternalDeployment }
 
     /// A new feature adds its step here.
     private var steps: KeyValuePairs<String, () async throws -> Void> {
@@ -68,7 +71,7 @@ final class Story {
         try await self.perform("create", self.create)
         try await whilst([self.clients.runWriter, self.clients.runWatcher]) {
             try await self.perform("start the clients", self.checkClaims)
-            for (name, step) in self.steps {
+            for (name, step) in self.external.map(self.steps(of:)) ?? self.steps {
                 try await self.perform(name) {
                     try await step()
                     try await self.checkClaims()
@@ -142,6 +145,9 @@ final class Story {
                 "s3: {bucket: \(StoryBucket.name), endpoint: '\($0.endpoint)', \(secret("credentials", hasKey: false))}"
             } ?? "directory: {path: \(isInPods ? "." : "..")/backups/\(Workspace.cluster)}"
         let encryption = "encryption: {recipients: [\(self.workspace.recipient)], \(secret("identity"))}"
+        let members =
+            self.external.map { "external: \($0.spec)" }
+            ?? "bootstrap: {mode: Auto}\n  recovery: {quorumLoss: {mode: Approve, waitFor: 2s}}"
         return """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdCluster
@@ -150,14 +156,14 @@ final class Story {
               replicas: \(self.replicas)
               engine: {type: \(self.configuration.has(.etcd) ? "Etcd" : "Native"), version: "3.5"}
               runtime: \(self.deployment.runtimeSpec)
-              bootstrap: {mode: Auto}
+              \(members)
               maintenance: \(self.maintenance)
-              recovery: {quorumLoss: {mode: Approve, waitFor: 2s}}
               \(self.configuration.usesTLS ? "tls: \(self.deployment.tlsSpec)" : "")
               \(self.configuration.has(.users) ? "auth: {\(secret("rootPassword"))}" : "")
               backup:
                 store: {\(store)}
                 archive: {}
+                \(self.supersedes.map { "supersedes: \($0)" } ?? "")
                 retention: {keepLast: \(self.keepLast)}
                 \(self.configuration.has(.encrypted) ? encryption : "")
 

@@ -2,6 +2,8 @@
 struct StoryConfiguration: Sendable, CustomStringConvertible {
     enum Runtime: String, CaseIterable {
         case processes, hosts, pods
+        /// The story runs etcd itself, and the spec has `external`.
+        case external
     }
 
     /// Without any, members are native, and the store is a fresh directory in plaintext.
@@ -24,6 +26,10 @@ struct StoryConfiguration: Sendable, CustomStringConvertible {
         Self(runtime: .hosts, options: []),
         Self(runtime: .hosts, options: [.etcd, .users, .aged]),
         Self(runtime: .hosts, options: [.etcd, .bucket, .encrypted]),
+    ]
+
+    static let external: [Self] = [
+        Self(runtime: .external, options: [.bucket, .encrypted]), Self(runtime: .external, options: [.etcd]),
     ]
 
     func has(_ option: Option) -> Bool { self.options.contains(option) }

@@ -12,6 +12,7 @@ package enum BackupAccount {
         var builder = DecisionBuilder(self.withoutSpool(input))
         builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
+        report.isExternal = input.cluster.spec.external != nil
         guard let listing = input.observed.snapshots else {
             report.notes = [builder.unreadableStore]
             return report
@@ -23,14 +24,15 @@ package enum BackupAccount {
         self.addSnapshots(catalog, builder, to: &report)
         self.addVerifications(builder, to: &report)
         self.addTimes(catalog, builder, to: &report)
-        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder.name) }
+        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
         self.addNotes(builder, to: &report)
         return report
     }
 
-    private static func command(_ cluster: String, to time: Timestamp? = nil) -> String {
+    private static func command(_ builder: DecisionBuilder, to time: Timestamp? = nil) -> String {
+        guard builder.spec.external == nil else { return builder.restoreFilesCommand(to: time) }
         let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
-        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: cluster))
+        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: builder.name))
         restore.spec.source = source
         return restore.planCommand
     }
@@ -83,7 +85,7 @@ package enum BackupAccount {
             ends = forecast.ends(of: verdicts)
         }
         // One that is taken by hand counts as any other.
-        let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.clusterID, at: runs?.next ?? builder.now)
+        let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.currentTimeline, at: runs?.next ?? builder.now)
         var later = builder.input
         later.observed.snapshots?.snapshots.append(next)
         let laterVerdicts = self.stored(DecisionBuilder(later), isForRetention: true).verdicts(of: retention)
@@ -147,7 +149,7 @@ package enum BackupAccount {
             let latest = Timestamp(seconds: window.upperBound.seconds)
             guard earliest <= latest else { continue }
             report.stretches.append(
-                RestorableStretch(earliest: earliest, latest: latest, command: self.command(builder.name, to: latest)))
+                RestorableStretch(earliest: earliest, latest: latest, command: self.command(builder, to: latest)))
         }
         report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
         // A restore dates a snapshot in this way, which can be later than `takenAt`.
@@ -182,7 +184,7 @@ package enum BackupAccount {
     private static func limitToComplete(_ catalog: BackupCatalog, _ builder: DecisionBuilder, _ report: inout BackupReport) {
         guard let window = report.window else { return }
         // Earlier timelines are complete.
-        let start = catalog[builder.status.clusterID]?.windows.last?.lowerBound ?? window.latest
+        let start = catalog[builder.status.currentTimeline]?.windows.last?.lowerBound ?? window.latest
         let complete = max(start, builder.completelyStored(until: window.latest, includesSpool: true) ?? start)
         guard complete < window.latest else { return }
         let snapshot = catalog.usableSnapshots.last?.labels.takenAt ?? window.earliest
@@ -192,7 +194,7 @@ package enum BackupAccount {
         report.stretches = report.stretches.filter { $0.earliest <= complete }.map { stretch in
             let latest = min(stretch.latest, Timestamp(seconds: complete.seconds))
             return RestorableStretch(
-                earliest: stretch.earliest, latest: latest, command: self.command(builder.name, to: latest))
+                earliest: stretch.earliest, latest: latest, command: self.command(builder, to: latest))
         }
     }
 

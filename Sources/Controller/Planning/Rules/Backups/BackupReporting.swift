@@ -47,14 +47,19 @@ extension BackupRules {
             return
         }
         // After a restore the archive is of the old cluster until it follows the new one's log.
-        let isCurrent = archive.clusterID == self.status.clusterID
+        let isCurrent = archive.clusterID == self.status.currentTimeline
         self.state.backup.archiveLag = isCurrent ? self.lag(of: archive) : nil
         if isCurrent { self.state.backup.recoveryWindow = self.window }
     }
 
     private func lag(of archive: ArchiveObservation) -> ArchiveLag? {
         // Where no member tells how far it is, the archive may be behind or not.
-        guard let commit = self.input.observed.probes.compactMap({ $0.status?.raftIndex }).max() else { return nil }
+        let observed = self.input.observed
+        let commit =
+            if let external = observed.external { external.revision.map { UInt64(clamping: $0) } } else {
+                observed.probes.compactMap { $0.status?.raftIndex }.max()
+            }
+        guard let commit else { return nil }
         guard commit > archive.position.index else { return ArchiveLag(revisions: 0, seconds: 0) }
         let age = self.now - (archive.lacksSince ?? archive.completeUntil ?? archive.openedAt)
         return ArchiveLag(revisions: Int64(clamping: commit - archive.position.index), seconds: max(0, age.components.seconds))
@@ -62,7 +67,7 @@ extension BackupRules {
 
     /// The times that can be restored without a gap, up to the last one. It starts at a usable snapshot.
     private var window: RecoveryWindow? {
-        guard let timeline = self.catalog[self.status.clusterID],
+        guard let timeline = self.catalog[self.status.currentTimeline],
             let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty })
         else { return nil }
         guard let base = range.snapshots.first,
@@ -81,7 +86,7 @@ extension RuleContext {
     /// The times that can be restored now: what a bucket still lacks is read from this machine.
     var restorableWindow: RecoveryWindow? {
         guard var window = self.status.backup.recoveryWindow else { return nil }
-        if let spool = self.input.observed.archive?.spool, spool.clusterID == self.status.clusterID {
+        if let spool = self.input.observed.archive?.spool, spool.clusterID == self.status.currentTimeline {
             window.latest = max(window.latest, spool.completeUntil ?? window.latest)
         }
         return window
@@ -110,7 +115,7 @@ extension RuleContext {
 
     /// Damage in the WAL archive that no usable snapshot makes up for: a restore of the latest data would end there.
     var archiveDamage: Timeline.Gap? {
-        guard let gap = self.catalog[self.status.clusterID].flatMap({ $0.path(from: $0.snapshots.last).gap }) else {
+        guard let gap = self.catalog[self.status.currentTimeline].flatMap({ $0.path(from: $0.snapshots.last).gap }) else {
             return nil
         }
         return gap.cause == .damagedArchive ? gap : nil
@@ -124,7 +129,7 @@ extension RuleContext {
         }
         guard let archive = self.input.observed.archive else { return nil }
         let isCovered = self.catalog.usableSnapshots.contains {
-            $0.labels.clusterID == self.status.clusterID && $0.contents.revision >= archive.disagreementRevision
+            $0.labels.clusterID == self.status.currentTimeline && $0.contents.revision >= archive.disagreementRevision
         }
         if let disagreement = archive.disagreement, !isCovered {
             return (
@@ -132,7 +137,7 @@ extension RuleContext {
             )
         }
         // A restore moves the WAL aside that the old cluster's archiver was reading.
-        let isSuperseded = self.operation?.type == .restore && !["", self.status.clusterID].contains(archive.clusterID)
+        let isSuperseded = self.operation?.type == .restore && !["", self.status.currentTimeline].contains(archive.clusterID)
         if let failure = archive.failure, !isSuperseded { return ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
             return (
@@ -159,7 +164,7 @@ extension RuleContext {
     /// - Parameter includesSpool: Whether what only the controller's host has counts too.
     /// - Returns: Nil if the archive has never caught up.
     func completelyStored(until mark: Timestamp, includesSpool: Bool = false) -> Timestamp? {
-        guard let archive = self.input.observed.archive, archive.clusterID == self.status.clusterID else { return mark }
+        guard let archive = self.input.observed.archive, archive.clusterID == self.status.currentTimeline else { return mark }
         let spool = archive.spool.flatMap { includesSpool && $0.clusterID == archive.clusterID ? $0.completeUntil : nil }
         // What the status recorded before a restart still holds, although the archiver no longer knows it.
         let recorded = self.cluster.status.backup.recoveryWindow?.latest

@@ -86,6 +86,7 @@ extension BackupRules {
             }
             return nil
         }
+        if self.awaitsArchive(pending) { return self.wait("Waiting for the archive to catch up.", for: .milliseconds(250)) }
         let labels = self.snapshotLabels(member: source.name)
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
@@ -112,6 +113,19 @@ extension BackupRules {
             action,
             why: "Snapshot \(pending.metadata.name) was requested; \(source.name) is the cheapest member to read it from.",
             yielding: true)
+    }
+
+    /// An external cluster's archive must begin before a snapshot, and it shows whether the snapshot belongs to the current
+    /// timeline. The wait is limited, because a snapshot matters even more if the archive has failed.
+    private func awaitsArchive(_ request: EtcdSnapshot) -> Bool {
+        guard self.spec.external != nil, self.spec.backup?.archive != nil, !self.input.isPlan,
+            let created = request.metadata.creationTimestamp
+        else { return false }
+        // The cluster may have been restored while it, or this controller, was down.
+        let quorate = self.cluster.status.conditions.first { $0.type == "Quorate" && $0.status == .true }
+        let since = max(created, self.memory.troublesSince ?? created, quorate?.lastTransitionTime ?? self.now)
+        return (.zero ..< .seconds(30)).contains(self.now - since)
+            && self.archivedRevisions?.completeUntil.map { $0 < since } ?? true
     }
 
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
@@ -159,7 +173,9 @@ extension BackupRules {
         _ schedule: String?, _ rules: ZoneRules, after last: Timestamp?
     ) -> (time: Timestamp, missed: Int64)? {
         guard let anchor = last else { return (self.now, 0) }
-        let hasSucceeded = self.status.backup.lastSnapshot.map { $0.takenAt >= anchor && $0.clusterID == self.status.clusterID }
+        let hasSucceeded = self.status.backup.lastSnapshot.map {
+            $0.takenAt >= anchor && $0.clusterID == self.status.currentTimeline
+        }
         // Runs are named by their second.
         if self.lacksBase, self.now - anchor >= .seconds(hasSucceeded == true ? 1 : 60) { return (self.now, 0) }
         guard let cron = schedule.flatMap({ try? Cron($0) }) else { return nil }
@@ -216,17 +232,22 @@ extension RuleContext {
     /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
     /// snapshot, whatever the archive holds.
     var lacksBase: Bool {
-        guard let listing = self.input.observed.snapshots, let id = self.status.clusterID else { return false }
-        if listing.snapshots.contains(where: { $0.labels.clusterID == id }) { return false }
+        guard let listing = self.input.observed.snapshots, let id = self.status.currentTimeline else { return false }
+        // An external cluster's archive cannot reach back to a snapshot from before it was enabled.
+        let start = self.input.observed.archive.flatMap {
+            self.spec.external != nil && $0.clusterID == id ? $0.base.index : nil
+        }
+        if listing.snapshots.contains(where: { $0.labels.clusterID == id && $0.lastEntry >= start ?? 0 }) { return false }
         return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
     }
 
     func snapshotLabels(member: String) -> SnapshotLabels {
         var labels = SnapshotLabels(
-            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.clusterID ?? "", member: member,
+            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.currentTimeline ?? "", member: member,
             takenAt: self.now)
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores
+        labels.externalClusterID = self.spec.external == nil ? nil : self.status.clusterID
         return labels
     }
 }

@@ -50,7 +50,7 @@ extension RuleContext {
 
     /// Whether the next step of a new cluster would be to create members without data.
     private var wouldStartEmpty: Bool {
-        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil
+        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil && self.spec.external == nil
             && self.retainedMembers.isEmpty && self.initialData == .local
     }
 

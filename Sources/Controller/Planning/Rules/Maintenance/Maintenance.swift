@@ -31,16 +31,17 @@ extension MaintenanceRules {
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < min(retention, .seconds(3600)) {
             return nil
         }
-        guard old.revision > self.status.maintenance.lastCompactedRevision else { return nil }
+        let target = min(old.revision, self.compactionLimit)
+        guard target > self.status.maintenance.lastCompactedRevision else { return nil }
         return self.act(
-            .compact(revision: old.revision, via: self.view.endpoints),
+            .compact(revision: target, via: self.view.endpoints),
             why: "History older than the retention period is compacted.",
             yielding: true)
     }
 
     /// In steps of a tenth of the retention, so that a busy cluster is not compacted in every turn.
     private mutating func compactByRevision(keeping retention: Int64) -> RuleResult? {
-        let target = self.view.revision - retention
+        let target = min(self.view.revision - retention, self.compactionLimit)
         let behind = target - self.status.maintenance.lastCompactedRevision
         guard target > 1, behind >= max(1, retention / 10) else { return nil }
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < .seconds(10) { return nil }
@@ -175,6 +176,10 @@ extension MaintenanceRules {
             return self.wait("\(member) is being defragmented.", for: Self.jobInterval)
         }
         if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
+            if self.compactionLimit < self.view.revision, self.now - cycle < .seconds(30) {
+                return self.wait(
+                    "Waiting for the archive to have the revisions that will be compacted.", for: .milliseconds(500))
+            }
             return self.act(
                 .compact(revision: self.view.revision, via: self.view.endpoints), why: "Compaction frees space first.")
         }
@@ -196,11 +201,14 @@ extension MaintenanceRules {
         func isFull(_ member: MemberView, at quota: Int64) -> Bool {
             Double(member.response?.dbSize ?? 0) >= 0.9 * Double(quota)
         }
-        let full = self.view.listed.filter { isFull($0, at: $0.process?.tuning?.quota ?? self.quota) }
+        let full = self.view.listed.filter {
+            isFull($0, at: $0.process?.tuning?.quota ?? self.reportedQuota(of: $0) ?? self.quota)
+        }
         guard full.isEmpty else {
             let reason = "\(full.map(\.name).joined(separator: ", ")) still above 90 % of the quota"
-            if full.contains(where: { isFull($0, at: self.quota) }) {
-                self.block("Disarm NOSPACE", reason, until: "keys are deleted, or spec.storage.quota is raised", since: cycle)
+            if self.spec.external != nil || full.contains(where: { isFull($0, at: self.quota) }) {
+                self.block(
+                    "Disarm NOSPACE", reason, until: "keys are deleted, or \(self.spec.quotaSetting) is raised", since: cycle)
             } else {
                 self.block(
                     "Disarm NOSPACE", reason, until: "the members have been restarted with the new quota", isTransient: true)

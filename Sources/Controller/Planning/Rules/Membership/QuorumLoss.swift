@@ -133,7 +133,7 @@ extension RuleContext {
         guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
             return false
         }
-        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isAdopted }
+        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isUnmanaged }
         return missing < Absences.timeout && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 

@@ -9,7 +9,14 @@ extension RestoreRules {
     /// Fails the restore requests that can no longer be carried out, each with the reason.
     mutating func expireRequests() {
         for restore in self.openRestores {
-            if let (refusal, message) = self.refusal(of: restore) { self.refuse(restore, refusal, message) }
+            if self.spec.external != nil {
+                self.write(
+                    restore, .failed,
+                    "\(self.name) is an external cluster, so Quorate cannot replace its members. To bring back deleted keys, add "
+                        + "--prefix. To get a snapshot file and the steps that restore it: \(self.restoreFilesCommand())")
+            } else if let (refusal, message) = self.refusal(of: restore) {
+                self.refuse(restore, refusal, message)
+            }
         }
     }
 

@@ -186,7 +186,7 @@ extension SecurityRules {
 
     /// Reports the authorities, and when the first certificate ends.
     mutating func reportCertificates() {
-        guard self.spec.tls != nil else { return self.state.tls = nil }
+        guard self.spec.tls != nil || !self.input.observed.certificateFiles.isEmpty else { return self.state.tls = nil }
         var status = self.status.tls ?? TLSStatus()
         if let authorities = self.input.observed.authorities, self.lostAuthority == nil { status.authorities = authorities }
         let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
@@ -262,16 +262,18 @@ extension RuleContext {
 
     /// What is wrong with the certificates, or will be soon.
     var certificateProblem: (reason: String, message: String)? {
-        guard let tls = self.spec.tls, let end = self.status.tls?.certificateExpiry else { return nil }
+        guard self.spec.tls != nil || self.spec.external != nil, let end = self.status.tls?.certificateExpiry else {
+            return nil
+        }
         let file = self.input.observed.certificateFiles.min { $0.value < $1.value }
         let isGiven = file?.value == end
         let remedy =
             isGiven
-            ? "Put a new one in \(file?.key ?? ""). Members load it without a restart."
+            ? "Put a new one in \(file?.key ?? ""). \(self.spec.tls == nil ? "It is loaded" : "Members load it") without a restart."
             : self.input.observed.authorityFailure
                 ?? "The controller issues new ones; status.blocked shows what prevents it."
         if end <= self.now { return ("Expired", "A certificate expired at \(end). \(remedy)") }
-        let margin = isGiven ? Duration.seconds(14 * 86_400) : tls.certificateLifetime / 6
+        let margin = isGiven ? Duration.seconds(14 * 86_400) : (self.spec.tls?.certificateLifetime ?? .zero) / 6
         return end - self.now < margin ? ("ExpiresSoon", "A certificate expires at \(end). \(remedy)") : nil
     }
 }

@@ -1,0 +1,134 @@
+internal import Backups
+internal import EtcdAPI
+internal import EtcdWire
+internal import Platform
+internal import Synchronization
+
+/// The requests of one read of a ``RevisionReader``, which all go to the same member.
+struct WatchedMember {
+    private static let otherCluster = EtcdError(.failedPrecondition, "it belongs to another cluster")
+
+    let cluster: WatchedCluster
+    let connection: any EtcdConnection
+    let timeout: Duration
+    let clock: any WallClock
+
+    func restored(_ evidence: String) -> TimelineEnd {
+        TimelineEnd(self.cluster.timelineID, "the cluster was restored or replaced: \(evidence)")
+    }
+
+    private func compacted(after revision: Int64) -> TimelineEnd {
+        TimelineEnd(
+            self.cluster.timelineID,
+            "the revisions after \(revision) were compacted before they could be archived, or the cluster was restored")
+    }
+
+    func currentRevision() async throws(EtcdError) -> Int64 {
+        let header = try await self.connection.range(RangeRequest(key: [0], keysOnly: true)).header
+        guard header.clusterID == self.cluster.clusterID else { throw Self.otherCluster }
+        return header.revision
+    }
+
+    /// A key as it was at a revision; nil if that revision is compacted.
+    private func read(_ key: [UInt8], at revision: Int64) async throws(EtcdError) -> [KeyValue]? {
+        do throws(EtcdError) {
+            let response = try await self.connection.range(RangeRequest(key: key, revision: revision, serializable: true))
+            guard response.header.clusterID == self.cluster.clusterID else { throw Self.otherCluster }
+            return response.kvs
+        } catch {
+            // etcd uses the same code for a future revision.
+            guard error.message.hasSuffix("required revision has been compacted") else { throw error }
+            return nil
+        }
+    }
+
+    /// Checks that the cluster's history has the last archived event.
+    func requireHistory(through tail: RevisionTail) async throws {
+        guard let found = try await self.read(tail.event?.kv.key ?? [0], at: tail.revision) else {
+            throw self.compacted(after: tail.revision)
+        }
+        guard let event = tail.event else { return }
+        var isSame = found == (event.type == .put ? [event.kv] : [])
+        if isSame, event.type == .delete { isSame = try await self.read(event.kv.key, at: tail.revision - 1) != [] }
+        guard isSame else { throw self.restored("its revision \(tail.revision) differs from the archived one") }
+    }
+
+    /// Checks all history up to the newest snapshot, if nothing was compacted since and the member hashes it in time.
+    func requireSnapshotHash(compactedTo compacted: Int64) async throws(TimelineEnd) {
+        guard let known = self.cluster.snapshotHash, known.compactRevision == compacted,
+            let response = try? await self.connection.hashKV(HashKVRequest(revision: known.revision)),
+            max(0, response.compactRevision) == compacted, response.hash != known.hash
+        else { return }
+        throw self.restored("its HashKV at revision \(known.revision) differs from that of the last snapshot")
+    }
+
+    /// Finds a newer compaction by bisection. Only HashKV reports it directly, and that reads the whole database.
+    func compaction(after known: Int64, through revision: Int64) async throws(EtcdError) -> Int64? {
+        var (compacted, readable) = (max(1, known), revision)
+        guard compacted < readable, try await self.read([0], at: compacted) == nil else { return nil }
+        while readable - compacted > 1 {
+            let middle = compacted + (readable - compacted) / 2
+            if try await self.read([0], at: middle) == nil { compacted = middle } else { readable = middle }
+        }
+        return readable
+    }
+
+    /// Returns at least one revision. It may end before `goal`, or after it.
+    func records(after revision: Int64, through goal: Int64) async throws -> [RevisionRecord] {
+        let state = WatchState(RevisionCollector(after: revision, through: goal, of: self.cluster.clusterID))
+        let error = await self.watch(from: revision + 1, into: state)
+        let collector = state.collector.withLock { $0 }
+        guard collector.records.isEmpty else { return collector.records }
+        switch collector.failure {
+        case .compacted: throw self.compacted(after: revision)
+        case .skipped: throw self.restored("it has no revision \(revision + 1)")
+        case .canceled(let reason): throw EtcdError(reason.contains("permission denied") ? .permissionDenied : .aborted, reason)
+        case .tooLarge:
+            throw TimelineEnd(
+                self.cluster.timelineID,
+                "revision \(revision + 1) has more than \(RevisionCollector.maxRevisionBytes >> 20) MiB of events")
+        case .otherCluster: throw Self.otherCluster
+        case nil: throw error ?? EtcdError(.deadlineExceeded, "the watch did not deliver revision \(revision + 1) in time")
+        }
+    }
+
+    /// Watches until the collector is done, the stream fails or the timeout has passed.
+    private func watch(from revision: Int64, into state: WatchState) async -> EtcdError? {
+        let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
+        let (done, signal) = AsyncStream.makeStream(of: Void.self)
+        return await withTaskGroup(of: EtcdError?.self) { group in
+            group.addTask {
+                do throws(EtcdError) {
+                    try await self.connection.watch(request) { if state.receive($0) { signal.finish() } }
+                    return nil
+                } catch { return error }
+            }
+            group.addTask {
+                for await _ in done {}
+                return nil
+            }
+            group.addTask {
+                try? await self.clock.sleep(for: self.timeout)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+    }
+}
+
+private final class WatchState: Sendable {
+    let collector: Mutex<RevisionCollector>
+
+    init(_ collector: RevisionCollector) {
+        self.collector = Mutex(collector)
+    }
+
+    /// - Returns: Whether the watch can end.
+    func receive(_ response: WatchResponse) -> Bool {
+        self.collector.withLock { collector in
+            collector.receive(response)
+            return collector.isDone
+        }
+    }
+}

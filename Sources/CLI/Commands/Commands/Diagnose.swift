@@ -1,0 +1,101 @@
+internal import ArgumentParser
+internal import ClusterState
+internal import ControllerService
+internal import Domain
+internal import EtcdAPI
+internal import EtcdClient
+internal import Operator
+internal import Planning
+internal import Platform
+internal import Rendering
+internal import Resources
+
+struct Diagnose: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Check the health of any running etcd cluster.",
+        discussion: """
+            Needs no controller, and changes nothing. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
+            whether the members' data agrees, certificate expiry and risky versions, each with its remedy. Comparing the data \
+            makes one member at a time read its whole database.
+
+            Takes etcdctl's connection flags and ETCDCTL_* variables. Without certificates, it looks for those of kubeadm, \
+            kubespray, K3s, RKE2, Talos and k0s on this host.
+
+            Exits with 1 if it finds a problem.
+
+            Examples:
+              sudo quorate diagnose
+              quorate diagnose --endpoints https://10.0.0.5:2379 --cacert ca.crt \\
+                --cert client.crt --key client.key -o json
+              sudo quorate diagnose -o spec > control-plane.yaml
+            """)
+
+    enum Form: String, ExpressibleByArgument, CaseIterable {
+        case json, spec
+    }
+
+    @Option(name: .shortAndLong, help: "Print the report as JSON, or only the spec that backs this cluster up.")
+    var output: Form?
+
+    @Option(name: .long, help: "The cluster's name in that spec.")
+    var name = "control-plane"
+
+    @Option(name: .long, help: "For how many seconds to measure latency and load.")
+    var seconds: UInt16 = 5
+
+    @OptionGroup(title: "Access to the etcd cluster") var etcd: EtcdctlOptions
+
+    func run() async throws {
+        let output = Output.standard()
+        let access = try self.etcd.access(environment: ProcessEnvironment.variable, disk: RealDisk())
+        if let distribution = access.distribution { output.note("Using the certificates of \(distribution).\n") }
+        let connector = GRPCConnector()
+        let diagnosis = await self.diagnose(access, connector, output)
+        await connector.close()
+        switch self.output {
+        case .spec:
+            guard diagnosis.status.clusterID != nil else {
+                throw CommandError(.failed, diagnosis.problems.first?.message ?? "no member responds")
+            }
+            var spec = access.spec
+            spec.clusterID = diagnosis.status.clusterID
+            spec.endpoints += diagnosis.members.map(\.status.endpoint).filter { !$0.isEmpty && !spec.endpoints.contains($0) }
+            return output.write(DiagnosisView.spec(named: self.name, spec))
+        case .json: output.print(DiagnosisView.node(diagnosis))
+        case nil: output.print(DiagnosisView.lines(diagnosis, style: output.terminal.style))
+        }
+        if !diagnosis.problems.isEmpty { throw CommandError.quietly(.failed) }
+    }
+
+    private func diagnose(_ access: EtcdctlOptions.Access, _ connector: GRPCConnector, _ output: Output) async -> Diagnosis {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: self.name), spec: EtcdClusterSpec())
+        cluster.spec.external = access.spec
+        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(5))
+        var observed = await probe.observe(access.spec, cluster.status)
+        observed.certificateFiles = access.expiry
+        let members = self.output == .spec ? [] : observed.members.filter { $0.status != nil }
+        var (metrics, data) = ([String: [MemberMetrics]](), DataCheck())
+        if !members.isEmpty {
+            output.note("Measuring \(Human.count(members.count, "member")) for \(self.seconds) s, then comparing their data.\n")
+            // Hashing slows the members down, so it comes second.
+            metrics = await self.measure(members, as: access.credentials)
+            for number in 1...DataCheck.proof where data.proven == nil {
+                data.follow(await probe.compareData(observed, number: number))
+            }
+        }
+        let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()
+        return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
+    }
+
+    private func measure(_ members: [ObservedMember], as credentials: ClientCredentials) async -> [String: [MemberMetrics]] {
+        var metrics: [String: [MemberMetrics]] = [:]
+        for pause in [0, self.seconds] {
+            try? await Task.sleep(for: .seconds(pause))
+            for member in members {
+                guard let text = await HTTPMetricsReader().metrics(at: member.endpoint, as: credentials) else { continue }
+                metrics[member.name, default: []].append(MemberMetrics(metrics: text, at: SystemClock().now()))
+            }
+        }
+        return metrics
+    }
+}

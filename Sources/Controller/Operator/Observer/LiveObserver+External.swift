@@ -1,0 +1,70 @@
+internal import Backups
+package import ClusterState
+package import EtcdAPI
+internal import EtcdWire
+package import Platform
+package import Resources
+internal import WALArchive
+
+/// Reads the credentials of external clusters.
+package protocol ExternalCredentialsReader: Sendable {
+    /// Reads the files and Secrets of `spec.external` as they are now.
+    /// - Returns: Also when each certificate expires, by where it is stored.
+    func credentials(
+        _ spec: ExternalSpec, of cluster: EtcdCluster
+    ) async throws(ActionError) -> (credentials: ClientCredentials, expiry: [String: Timestamp])
+}
+
+extension LiveObserver {
+    func observeExternal(_ spec: ExternalSpec, of cluster: EtcdCluster) async -> ObservedCluster {
+        do throws(ActionError) {
+            let access = try await (self.authorities as? any ExternalCredentialsReader)?.credentials(spec, of: cluster)
+            let probe = ExternalProbe(
+                connector: self.connector, credentials: access?.credentials, timeout: max(self.adoptionTimeout, .seconds(3)))
+            var observed = await probe.observe(spec, cluster.status)
+            observed.certificateFiles = access?.expiry ?? [:]
+            for member in observed.members { self.credentials.scoped(to: cluster)[member.endpoint] = access?.credentials }
+            return observed
+        } catch {
+            return ExternalProbe.failure(error.message, cluster.status)
+        }
+    }
+
+    /// Makes the archive read from the voters of an external cluster. Returns false until the cluster has a timeline.
+    func addWatch(of cluster: EtcdCluster, _ observed: ObservedCluster, to source: inout LogArchives.Source) -> Bool {
+        let status = cluster.status
+        guard let clusterID = status.clusterID.flatMap({ UInt64($0, radix: 16) }),
+            let timelineID = status.timelineID.flatMap({ UInt64($0, radix: 16) })
+        else { return false }
+        let voters = observed.members.filter { $0.status?.isLearner != true }
+        let healthy = voters.filter { $0.status?.leader ?? 0 != 0 }
+        source.endpoints = (healthy.isEmpty ? voters : healthy).map(\.endpoint)
+        source.credentials = source.endpoints.first.flatMap { self.credentials.scoped(to: cluster)[$0] }
+        let snapshot = observed.snapshots?.snapshots.last { $0.labels.clusterID == status.timelineID }
+        source.watched = WatchedCluster(clusterID: clusterID, timelineID: timelineID, snapshotHash: snapshot?.labels.memberHash)
+        return true
+    }
+}
+
+extension LiveExecutor {
+    /// The same executor, with only the credentials that this cluster may use.
+    func scoped(to cluster: EtcdCluster) -> LiveExecutor {
+        var executor = self
+        executor.credentials = self.credentials.scoped(to: cluster)
+        return executor
+    }
+
+    /// The cluster's HashKV at the end of the archive that follows a snapshot: recorded with the next snapshot, or requested now.
+    func hash(after snapshot: SnapshotManifest, among all: [SnapshotManifest], of cluster: EtcdCluster) async -> MemberHash? {
+        guard snapshot.labels.externalClusterID != nil else { return nil }
+        let timeline = snapshot.labels.clusterID
+        if let next = all.first(where: { $0.labels.clusterID == timeline && $0.lastEntry > snapshot.lastEntry }) {
+            return next.labels.memberHash
+        }
+        guard let archive = await self.archives.observation(of: cluster.storeKey), archive.clusterID == timeline,
+            archive.timelineEnd == nil, archive.failure == nil,
+            let member = cluster.status.members.first(where: { $0.state == .ready && !$0.hasDifferentData })
+        else { return nil }
+        return await self.memberHash(at: Int64(clamping: archive.position.index), member.endpoint, ClusterPaths(cluster))
+    }
+}

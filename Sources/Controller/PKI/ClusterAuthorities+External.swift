@@ -1,0 +1,47 @@
+internal import Certificates
+package import ClusterState
+package import EtcdAPI
+internal import Operator
+package import Platform
+package import Resources
+
+extension ClusterAuthorities: ExternalCredentialsReader {
+    package func credentials(
+        _ spec: ExternalSpec, of cluster: EtcdCluster
+    ) async throws(ActionError) -> (credentials: ClientCredentials, expiry: [String: Timestamp]) {
+        func secret(_ name: String, insteadOf field: String) async throws(ActionError) -> NamedSecret {
+            let secret = try await self.secret(name, of: cluster, insteadOf: "spec.external.\(field)")
+            try secret.requirePermission(for: cluster.metadata.name)
+            return secret
+        }
+        var credentials = ClientCredentials(
+            certificate: try spec.certFile.map(self.text), key: try spec.keyFile.map(self.text),
+            authorities: try spec.caFile.map(self.text))
+        var places = (certificate: spec.certFile ?? "", authorities: spec.caFile ?? "")
+        if let name = spec.clientSecret?.name {
+            let secret = try await secret(name, insteadOf: "certFile")
+            credentials = try secret.credentials(namesAuthorities: true)
+            places = ("tls.crt of \(secret.place)", "ca.crt of \(secret.place)")
+        }
+        var password: String?
+        if let path = spec.passwordFile {
+            password = try RootPasswords.read(self.bytes(of: path), from: path)
+        } else if let source = spec.passwordSecret {
+            let secret = try await secret(source.name, insteadOf: "passwordFile")
+            password = try RootPasswords.read(secret.bytes(source.key), from: "the key \(source.key) of \(secret.place)")
+        }
+        credentials.user = password.map { UserLogin(name: spec.user, password: $0, cluster: cluster.metadata.uid) }
+        return (credentials, credentials.expiry(certificateAt: places.certificate, authoritiesAt: places.authorities))
+    }
+}
+
+extension ClientCredentials {
+    /// When the certificate and the CAs expire, by the names given. A bundle of CAs lasts as long as its newest.
+    package func expiry(certificateAt certificate: String, authoritiesAt authorities: String) -> [String: Timestamp] {
+        func ends(_ text: String?) -> [Timestamp] {
+            text.flatMap { try? CertificateFacts.read($0, from: "") }?.map(\.ends) ?? []
+        }
+        let all = [(certificate, ends(self.certificate).min()), (authorities, ends(self.authorities).max())]
+        return Dictionary(all.compactMap { name, end in end.map { (name, $0) } }, uniquingKeysWith: min)
+    }
+}

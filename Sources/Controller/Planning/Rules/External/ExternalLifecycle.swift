@@ -1,0 +1,115 @@
+internal import Backups
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+extension MembershipRules {
+    /// Deletes or releases the object. The cluster and its backups stay.
+    mutating func forgetExternal() -> RuleResult? {
+        guard self.cluster.metadata.deletionTimestamp != nil || ReleaseRequest.isGiven(to: self.cluster.metadata) else {
+            return nil
+        }
+        self.state.phase = .deleting
+        return self.act(.forget, why: "The external cluster keeps running, and its backups are kept.")
+    }
+
+    /// Pins the cluster ID, and begins a timeline whenever the cluster may not continue the current one.
+    mutating func followTimeline() -> RuleResult? {
+        guard let revision = self.input.observed.external?.revision, let clusterID = self.view.clusterID else { return nil }
+        let id = String(clusterID, radix: 16)
+        if self.status.clusterID != id || self.status.timelineID == nil {
+            self.event("ClusterConnected", "Cluster \(id) is at revision \(revision).")
+        } else if let reason = self.timelineEnd(at: revision) {
+            self.event(
+                "TimelineEnded",
+                "The backups have a gap, because \(reason). Earlier points can still be restored, and a new timeline begins "
+                    + "with the next snapshot.", .warning)
+        } else {
+            return nil
+        }
+        self.state.recordRestoredCluster(clusterID, revision: revision)
+        // A counter would repeat itself if the status is stored in the cluster that was restored.
+        let seed = "\(self.cluster.metadata.uid) \(self.status.timelineID ?? "") \(self.now.nanoseconds)"
+        let timeline = UInt64(truncatingIfNeeded: self.now.seconds) << 32 | UInt64(CRC32C.checksum(Array(seed.utf8)))
+        self.state.timelineID = String(timeline, radix: 16)
+        self.beginBackupTimeline()
+        return self.wait("A new timeline begins.", for: .milliseconds(10))
+    }
+
+    /// Why the cluster does not continue the current timeline; nil if nothing shows that.
+    private func timelineEnd(at revision: Int64) -> String? {
+        let timeline = self.status.timelineID
+        if let end = self.input.observed.archive?.timelineEnd, String(end.timelineID, radix: 16) == timeline {
+            return end.message
+        }
+        // Only revisions from before this observation's read can be compared with it.
+        let stored = self.cluster.status
+        let snapshot = stored.backup.lastSnapshot.flatMap { $0.clusterID == timeline ? $0 : nil }
+        let highest = max(stored.revision, self.input.memory.revision, snapshot?.revision ?? 0)
+        if revision < highest {
+            return "the cluster was restored or replaced: its revision went back from \(highest) to \(revision)"
+        }
+        // A restore with a revision bump still starts Raft over.
+        if let snapshot, let leader = self.view.leader.flatMap({ self.view[$0]?.response }),
+            leader.raftIndex < snapshot.raftIndex
+        {
+            return "the cluster was restored or replaced: its Raft index went back to \(leader.raftIndex)"
+        }
+        let timelines = (self.input.observed.snapshots?.snapshots ?? []).map(\.labels.clusterID)
+        return timelines.last != timeline && timelines.contains { $0 == timeline }
+            ? "the backup store has a later timeline" : nil
+    }
+
+    mutating func waitForExternalQuorum() -> RuleResult? {
+        guard !self.view.isQuorate else { return nil }
+        if let member = self.jobs.defragmentingMember {
+            return self.wait("\(member) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
+        }
+        let isLost = self.isLeaderless && !self.isLossPassing
+        if isLost, self.status.phase != .quorumLost { self.event("QuorumLost", self.externalFailure, .warning) }
+        self.state.phase = isLost ? .quorumLost : .degraded
+        return self.wait(self.externalFailure, for: .seconds(1))
+    }
+}
+
+extension RuleContext {
+    /// Whether members respond, and none of them has a leader.
+    var isLeaderless: Bool {
+        let responses = self.view.members.compactMap(\.response)
+        return !responses.isEmpty && responses.allSatisfy { $0.leader == 0 }
+    }
+
+    /// Why an external cluster is not known to serve, and what to do.
+    var externalFailure: String {
+        if self.isLeaderless {
+            return "No member that responds has a leader. Start the missing members, or check the network between them."
+        }
+        if let refusal = self.userRefusal {
+            return "etcd refuses the controller: \(refusal). Make sure that \(self.userRemedy)."
+        }
+        if let mismatch = self.clusterMismatch, self.view.members.allSatisfy({ $0.response == nil }) { return mismatch }
+        return "The cluster cannot be read: \(self.input.observed.external?.failure ?? "no member responds")."
+    }
+
+    /// Says which other cluster responds at an endpoint of the spec; nil if none does.
+    var clusterMismatch: String? {
+        guard let (endpoint, other) = self.input.observed.external?.otherClusters.min(by: { $0.key < $1.key }) else {
+            return nil
+        }
+        let id = String(other, radix: 16)
+        guard let expected = self.spec.external?.clusterID ?? self.status.clusterID else {
+            return "The endpoints belong to different clusters, such as \(endpoint) to \(id). Give those of only one."
+        }
+        return "\(endpoint) belongs to cluster \(id), not to \(expected). Correct the endpoints or, if that cluster has "
+            + "replaced this one, set spec.external.clusterID: \"\(id)\""
+    }
+
+    /// The command that restores an external cluster's backups into a snapshot file.
+    func restoreFilesCommand(to time: Timestamp? = nil) -> String {
+        let target = time.map { " --to-time \($0)" } ?? ""
+        let identity = self.spec.backup?.encryption == nil ? "" : " --identity KEY_FILE"
+        return
+            "quorate restore-files --from \(EtcdRestore.quoted(self.storePath))\(identity)\(target) --snapshot-file restored.db"
+    }
+}

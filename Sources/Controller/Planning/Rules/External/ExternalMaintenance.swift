@@ -1,0 +1,60 @@
+internal import Backups
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+extension MaintenanceRules {
+    mutating func compactExternal() -> RuleResult? {
+        guard self.spec.maintenance.compaction != nil, self.input.observed.external?.isCompactedByKubernetes == true else {
+            return self.compact()
+        }
+        self.block("Compact", "kube-apiserver compacts this cluster", until: "spec.maintenance.compaction is removed")
+        return nil
+    }
+
+    mutating func handleExternalSpaceAlarm() -> RuleResult? {
+        guard self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) == true else {
+            return self.handleSpaceAlarm()
+        }
+        guard self.spec.external?.clearNoSpace == true else {
+            self.state.spaceRecovery = nil
+            self.block(
+                "Disarm NOSPACE", "spec.external.clearNoSpace is not set",
+                until: "it is true, or you compact, defragment and run etcdctl alarm disarm")
+            return nil
+        }
+        guard self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) || self.jobs.defragmentingMember != nil else {
+            self.block("Disarm NOSPACE", "not every member is healthy", until: "every member is healthy", isTransient: true)
+            return nil
+        }
+        return self.handleSpaceAlarm()
+    }
+}
+
+extension RuleContext {
+    /// How far an external cluster's current timeline is archived on the controller's host.
+    var archivedRevisions: SpooledLog? {
+        guard self.spec.external != nil, let archive = self.input.observed.archive else { return nil }
+        let local =
+            archive.spool
+            ?? SpooledLog(clusterID: archive.clusterID, position: archive.position, completeUntil: archive.completeUntil)
+        return local.clusterID == self.status.currentTimeline ? local : nil
+    }
+
+    /// The highest revision that can be compacted without ending an external cluster's timeline. An archive that has failed
+    /// sets no limit: the cluster must not fill up because of its backups.
+    var compactionLimit: Int64 {
+        guard self.spec.external != nil, self.spec.backup?.archive != nil, self.ownsStore,
+            self.input.observed.archive?.failure == nil
+        else { return .max }
+        return Int64(clamping: self.archivedRevisions?.position.index ?? 0)
+    }
+
+    /// The quota that a member of an external cluster reports; nil for any other member, and if it reports none.
+    func reportedQuota(of member: MemberView) -> Int64? {
+        guard member.externalEndpoint != nil else { return nil }
+        if let quota = member.response?.dbSizeQuota, quota > 0 { return quota }
+        return self.input.observed.metrics[member.name]?.quotaBytes.flatMap { $0 > 0 ? Int64(exactly: $0) : nil }
+    }
+}

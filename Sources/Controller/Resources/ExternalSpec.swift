@@ -1,0 +1,42 @@
+/// `spec.external`: an etcd cluster that something else runs, and that the controller reaches only as a client.
+package struct ExternalSpec: Sendable, Hashable {
+    /// Client URLs. The other members are found in the member list.
+    package var endpoints: [String] = []
+    /// Hexadecimal. Nil to pin the ID that the endpoints report at first contact.
+    package var clusterID: String?
+    package var caFile: String?
+    package var certFile: String?
+    package var keyFile: String?
+    /// On Kubernetes, instead of the three files.
+    package var clientSecret: SecretNameSpec?
+    /// The user that the password belongs to.
+    package var user = "root"
+    package var passwordFile: String?
+    package var passwordSecret: SecretKeySpec?
+    /// Whether a NOSPACE alarm is cleared, which takes a compaction and a defragmentation of every member.
+    package var clearNoSpace = false
+
+    package init() {}
+
+    /// The fields that name a file on the controller's host.
+    package static var fileFields: KeyValuePairs<String, WritableKeyPath<ExternalSpec, String?>> {
+        ["caFile": \.caFile, "certFile": \.certFile, "keyFile": \.keyFile, "passwordFile": \.passwordFile]
+    }
+}
+
+extension EtcdCluster {
+    /// The number of voting members that the cluster should have. For an external cluster, its member list says that.
+    package var desiredReplicas: Int {
+        self.spec.external == nil ? self.spec.replicas : max(1, self.status.members.count { $0.state != .learner })
+    }
+}
+
+extension EtcdClusterStatus {
+    /// The ID that new snapshots and the WAL archive are stored under.
+    package var currentTimeline: String? { self.timelineID ?? self.clusterID }
+}
+
+extension EtcdClusterSpec {
+    /// Where the members' quota is set, for messages.
+    package var quotaSetting: String { self.external == nil ? "spec.storage.quota" : "etcd's --quota-backend-bytes" }
+}

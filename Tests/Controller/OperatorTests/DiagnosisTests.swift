@@ -1,0 +1,107 @@
+import ClusterState
+import EtcdWire
+import Platform
+import Resources
+import Testing
+
+@testable import Planning
+
+@Suite("Diagnosis and maintenance of an external cluster")
+struct DiagnosisTests {
+    private let now = Timestamp(seconds: 1_800_000_000)
+    private var cluster = EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: EtcdClusterSpec())
+    private var observed = ObservedCluster()
+    private var metrics: MemberMetrics
+    private var hashes: [UInt64: UInt32] = [1: 5, 2: 5, 3: 5]
+
+    init() {
+        self.cluster.spec.external = ExternalSpec()
+        (self.cluster.status.clusterID, self.cluster.status.timelineID) = ("7", "a")
+        self.observed.external = ExternalObservation()
+        self.observed.external?.revision = 1000
+        self.observed.alarms = []
+        self.observed.membership = ObservedMembership(clusterID: 7, members: (1...3).map { Member(id: $0, name: "m\($0)") })
+        self.observed.probes = (UInt64(1)...3).map { id in
+            var status = StatusResponse()
+            status.header = ResponseHeader(clusterID: 7, memberID: id, revision: 1000)
+            (status.leader, status.version) = (1, "3.5.30")
+            var probe = MemberProbe(name: "m\(id)", status: status)
+            probe.endpoint = "https://10.0.0.\(id):2379"
+            return probe
+        }
+        self.metrics = MemberMetrics(time: self.now)
+        (self.metrics.databaseBytes, self.metrics.databaseBytesInUse, self.metrics.quotaBytes) = (1e9, 9e8, 2e9)
+    }
+
+    private func problems(_ change: (inout Self) -> Void) -> [String] {
+        var (test, data) = (self, DataCheck())
+        change(&test)
+        for number in 1...3 { data.follow(DataComparison(number: number, revision: 1000, hashes: test.hashes)) }
+        let diagnosis = Diagnosis(test.cluster, test.observed, metrics: ["m1": [test.metrics]], data: data, now: self.now)
+        #expect(diagnosis.notChecked.first?.contains("m2 and m3") == true)
+        return diagnosis.problems.map(\.summary)
+    }
+
+    private func decision(_ change: (inout Self) -> Void) -> Decision {
+        var test = self
+        change(&test)
+        return decide(
+            DecisionInput(
+                cluster: test.cluster, requests: Requests(), observed: test.observed, memory: ClusterMemory(), now: self.now,
+                zones: [:]))
+    }
+
+    @Test("Each problem is found in one observation")
+    func detectors() {
+        let slow = Distribution(
+            count: 99, sum: 40, buckets: [.init(upperBound: 0.25, count: 0), .init(upperBound: 0.5, count: 99)])
+        #expect(self.problems { _ in } == [])
+        #expect(self.problems { $0.metrics.logSyncs = slow } == ["Slow disk"])
+        #expect(self.problems { $0.metrics.roundTrips = ["2": slow] } == ["Slow network"])
+        #expect(self.problems { $0.metrics.quotaBytes = 1.01e9 } == ["Database filling"])
+        #expect(self.problems { $0.metrics.databaseBytesInUse = 1e8 } == ["Database fragmented"])
+        #expect(self.problems { $0.hashes[2] = 6 } == ["Data differs between members"])
+        #expect(self.problems { $0.observed.probes[2].status = nil } == ["Member down"])
+        #expect(self.problems { $0.observed.probes[2].status?.version = "3.5.1" } == ["Risky version"])
+        #expect(self.problems { $0.observed.certificateFiles = ["a.crt": $0.now + .seconds(60)] } == ["Certificates expiring"])
+        #expect(self.problems { $0.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)] } == ["Database full"])
+        #expect(self.problems { $0.observed.external?.revision = nil } == ["Cannot be observed"])
+    }
+
+    @Test("NOSPACE is cleared only if the spec asks for it", arguments: [false, true])
+    func noSpace(isAllowed: Bool) {
+        let decision = self.decision {
+            $0.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]
+            $0.cluster.spec.external?.clearNoSpace = isAllowed
+        }
+        #expect(decision.action?.id.kind == (isAllowed ? .compact : nil))
+    }
+
+    @Test("Compaction is left to kube-apiserver", arguments: [false, true])
+    func compaction(isKubernetes: Bool) {
+        let decision = self.decision {
+            $0.cluster.spec.maintenance.compaction = .revision(retention: 10)
+            $0.observed.external?.isCompactedByKubernetes = isKubernetes
+        }
+        #expect(decision.action?.id.kind == (isKubernetes ? nil : .compact))
+    }
+
+    @Test("A Raft index that goes back begins a timeline, although the revision was bumped", arguments: [UInt64(49), 50])
+    func bumpedRestore(index: UInt64) {
+        let decision = self.decision {
+            $0.observed.probes[0].status?.raftIndex = index
+            $0.cluster.status.backup.lastSnapshot = SnapshotArtifact(
+                uri: "", sizeBytes: 1, sha256: "", revision: 40, raftIndex: 50, raftTerm: 2, clusterID: "a", takenAt: $0.now,
+                member: "m1")
+        }
+        #expect((decision.status.timelineID == "a") == (index == 50))
+    }
+
+    @Test("A revision that goes back begins a timeline")
+    func timeline() {
+        #expect(self.decision { $0.cluster.status.revision = 1000 }.status.timelineID == "a")
+        let decision = self.decision { $0.cluster.status.revision = 1001 }
+        #expect(decision.status.timelineID != "a" && decision.status.revision == 1000)
+        #expect(decision.events.map(\.reason) == ["TimelineEnded"])
+    }
+}

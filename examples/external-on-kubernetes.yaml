@@ -1,0 +1,21 @@
+# Backs up a control plane's etcd with the operator that the chart installs. docs/external.md creates the Secret.
+apiVersion: quorate.dev/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: control-plane
+  namespace: etcd-backup
+spec:
+  external:
+    endpoints: ["https://10.0.0.5:2379"]       # a control-plane node's address
+    clientSecret: {name: etcd-client}          # tls.crt, tls.key and ca.crt
+    # passwordSecret: {name: etcd-root, key: password}
+  backup:
+    store:
+      s3:
+        bucket: etcd-backups
+        endpoint: "https://s3.example.com"
+        credentialsSecret: {name: s3}          # keep a copy outside Kubernetes: a restore needs it
+    schedule: "0 */6 * * *"
+    archive: {}
+    verification: {schedule: "30 3 * * *"}
+    retention: {keepLast: 8}

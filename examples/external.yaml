@@ -1,0 +1,27 @@
+# Backs up the etcd of a kubeadm cluster, from one of its control-plane hosts. See docs/external.md.
+#
+#   sudo quorate run external.yaml
+apiVersion: quorate.dev/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: control-plane
+spec:
+  external:
+    endpoints: ["https://127.0.0.1:2379"]      # one is enough to find the others
+    caFile: /etc/kubernetes/pki/etcd/ca.crt
+    certFile: /etc/kubernetes/pki/etcd/healthcheck-client.crt
+    keyFile: /etc/kubernetes/pki/etcd/healthcheck-client.key
+    # clusterID: "cdf818194e3a8c32"            # otherwise pinned at first contact
+    # user: backup                             # only if etcd's authentication is enabled
+    # passwordFile: /etc/quorate/password
+    # clearNoSpace: true
+  backup:
+    store:
+      s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}
+    schedule: "0 */6 * * *"
+    archive: {}
+    verification: {schedule: "30 3 * * *"}
+    retention: {keepLast: 8}
+    # encryption: {recipients: [AGE_PUBLIC_KEY]}
+  # maintenance:
+  #   defragmentation: {schedule: "0 4 * * 0"}
