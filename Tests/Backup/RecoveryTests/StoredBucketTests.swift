@@ -1,4 +1,5 @@
 import Backups
+import Domain
 import FakeBackupStore
 import Platform
 import Recovery
@@ -33,6 +34,25 @@ import WALArchive
         #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
         let report = try Restore.run(RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out"), disk: reader)
         #expect(report.revision == 4021 && report.index == 4024 && report.hashKV == 535_712_679, "\(report)")
+    }
+
+    @Test("An external cluster's two timelines are verified, and restore with the hashes that etcd reported")
+    func externalCluster() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("089f8db", in: directory)
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://backups", disk: reader))
+        #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        func restore(_ target: RestoreTarget) throws(RecoveryError) -> RestoreReport {
+            try Restore.resolve(
+                RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out", target: target), disk: reader)
+        }
+        // The owner restored the cluster without a bump, so both timelines have a revision 12.
+        let (earlier, later) = (try restore(.beforeDelete("/k/1")), try restore(.revision(12)))
+        #expect(earlier.revision == 12 && earlier.hashKV == 2098504698)
+        #expect(later.hashKV == 2355390071 && later.notes.contains { $0.contains("also has a revision 12") })
+        let error = #expect(throws: RecoveryError.self) { try restore(.beforeDelete("/none")) }
+        #expect(error?.what.contains("in the gap") == true)
     }
 
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
