@@ -18,4 +18,4 @@ spec:
     schedule: "0 */6 * * *"
     archive: {}
     verification: {schedule: "30 3 * * *"}
-    retention: {keepLast: 8}
+    retention: {keepLast: 8, daily: 3}

@@ -21,7 +21,7 @@ spec:
     schedule: "0 */6 * * *"
     archive: {}
     verification: {schedule: "30 3 * * *"}
-    retention: {keepLast: 8}
+    retention: {keepLast: 8, daily: 3}
     # encryption: {recipients: [AGE_PUBLIC_KEY]}
   # maintenance:
   #   defragmentation: {schedule: "0 4 * * 0"}

@@ -33,6 +33,9 @@ struct MemberLogs: Sendable {
         } catch {
             throw StatusError(error, kind: EtcdCluster.kind, plural: EtcdCluster.plural, name: path.name ?? "")
         }
+        guard cluster.spec.external == nil else {
+            throw StatusError(404, "NotFound", "\(cluster.metadata.name) is an external cluster: its logs are on its own hosts")
+        }
         guard let name = request.query["member"] else { return .log(try await self.all(of: cluster, part)) }
         guard let member = cluster.status.members.first(where: { $0.name == name }) else {
             let names = cluster.status.members.map(\.name)

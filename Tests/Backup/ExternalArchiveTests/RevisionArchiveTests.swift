@@ -72,6 +72,8 @@ struct RevisionArchiveTests {
         try await WatchedEtcd.with { etcd in
             try await etcd.archive()
             try await etcd.takeSnapshot()
+            // An archive without revisions continues too.
+            etcd.restartArchiver()
             let lease = try await etcd.client.leaseGrant(LeaseGrantRequest(ttl: 777)).id
             _ = try await etcd.client.put(PutRequest(key: Array("event".utf8), value: [1], lease: lease))
             try await etcd.put("a", "a", "a")

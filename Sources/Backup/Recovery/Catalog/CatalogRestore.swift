@@ -133,6 +133,13 @@ struct CatalogRestore {
         if let unreadable = self.reader.unreadableSnapshot { throw unreadable.withRemedyForUnreadable }
         guard let (path, error) = failed.first else { throw self.nothing(reaches: target) }
         if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        if case .beforeDelete = target, error.code == .unreachable,
+            let earlier = failed.first(where: { $0.path.clusterID != path.clusterID })?.path,
+            earlier.snapshot?.labels.externalClusterID != nil
+        {
+            let hint = ". It may also be in the gap after revision \(earlier.lastEntry): try --to-revision \(earlier.lastEntry)"
+            throw RecoveryError(.unreachable, error.file, error.what + hint)
+        }
         guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
             throw error
         }
@@ -228,9 +235,20 @@ struct CatalogRestore {
                 }
             } else {
                 notes += timeline.snapshots.filter { !$0.hasManifest }.map(Self.leftOut)
+                notes += self.sameRevision(in: timeline).map { [$0] } ?? []
             }
         }
         return notes
+    }
+
+    /// Warns that a timeline besides the chosen one has the target revision, as after an owner's restore without a bump.
+    private func sameRevision(in timeline: Timeline) -> String? {
+        guard case .revision(let revision) = self.request.target, let first = timeline.snapshots.first,
+            first.labels.externalClusterID != nil, first.lastEntry <= revision, revision <= timeline.lastKnownEntry
+        else { return nil }
+        let end = timeline.windows.last?.upperBound ?? (timeline.snapshots.last ?? first).labels.takenAt
+        return "the timeline from \(first.labels.takenAt) to \(end) also has a revision \(revision), whose data differs if the "
+            + "cluster was restored in between. To restore from that timeline, use --to-time"
     }
 
     /// Why the catalog has no path to a target.

@@ -347,8 +347,8 @@ extension LogArchiver {
         let unknown = TimelineEnd(timeline, "this host has no archived revision that it could compare with the cluster")
         guard let location, !isHandedOver, try !self.archives.directory(location).isMirrored() else { throw unknown }
         do {
-            guard let event = try self.openRevisions(at: location, now) else { throw unknown }
-            self.tail = RevisionTail(revision: event.kv.modRevision, event: event)
+            self.tail = try self.openRevisions(at: location, now)
+            guard self.tail != nil else { throw unknown }
             return self.tail
         } catch let error as WALError where ![.disk, .locked].contains(error.code) {
             throw TimelineEnd(timeline, "its archive is damaged: \(error)")
@@ -357,13 +357,15 @@ extension LogArchiver {
         }
     }
 
-    /// - Returns: The last archived event.
-    private func openRevisions(at location: ArchiveLocation, _ now: Timestamp) throws -> WatchEvent? {
+    /// - Returns: Nil if the archive has revisions, and the last one is not here.
+    private func openRevisions(at location: ArchiveLocation, _ now: Timestamp) throws -> RevisionTail? {
         let archive = try OpenArchive(resuming: location, of: self.cluster, in: self.root, self.disk, self.settings, now)
         self.archive = archive
         // What the spool has must be uploaded even if the cluster never responds again.
         self.spooled = archive.spooled(now)
-        return try archive.lastEntry(on: self.disk).flatMap { try? RevisionRecord(decoding: $0.data) }?.events.last
+        let event = try archive.lastEntry(on: self.disk).flatMap { try? RevisionRecord(decoding: $0.data) }?.events.last
+        guard event != nil || archive.position.index == location.base else { return nil }
+        return RevisionTail(revision: Int64(clamping: archive.position.index), event: event)
     }
 
     /// Archives revisions, or begins the timeline's archive at the cluster's current revision.

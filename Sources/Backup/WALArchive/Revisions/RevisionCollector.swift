@@ -5,7 +5,7 @@ struct RevisionCollector {
     /// Why the watch cannot deliver the next revision.
     enum Failure: Hashable {
         case compacted
-        /// The cluster's revision jumped, as it does in a restore.
+        /// A restore bumped the revision, or an older etcd omitted the deletions of a compacted revision.
         case skipped
         /// With etcd's reason.
         case canceled(String)

@@ -73,7 +73,8 @@ struct RevisionReader: Sendable {
             self.memberIndex += 1
             self.isConfirmed = false
             let remedy =
-                error.needsUser ? ". The user in spec.external must be able to read all keys: grant it the root role" : ""
+                error.code == .permissionDenied
+                ? ". The user in spec.external must be able to read all keys: grant it the root role" : ""
             throw ArchiveError("new revisions cannot be read from \(endpoint): \(error)\(remedy)")
         }
     }

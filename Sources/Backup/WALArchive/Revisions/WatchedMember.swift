@@ -80,8 +80,7 @@ struct WatchedMember {
         let collector = state.collector.withLock { $0 }
         guard collector.records.isEmpty else { return collector.records }
         switch collector.failure {
-        case .compacted: throw self.compacted(after: revision)
-        case .skipped: throw self.restored("it has no revision \(revision + 1)")
+        case .compacted, .skipped: throw self.compacted(after: revision)
         case .canceled(let reason): throw EtcdError(reason.contains("permission denied") ? .permissionDenied : .aborted, reason)
         case .tooLarge:
             throw TimelineEnd(

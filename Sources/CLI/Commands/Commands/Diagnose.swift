@@ -45,6 +45,12 @@ struct Diagnose: AsyncParsableCommand {
 
     @OptionGroup(title: "Access to the etcd cluster") var etcd: EtcdctlOptions
 
+    func validate() throws {
+        guard isLabel(self.name, isLowercase: true) else {
+            throw ValidationError("--name must have only lower-case letters, digits and -, such as control-plane.")
+        }
+    }
+
     func run() async throws {
         let output = Output.standard()
         let access = try self.etcd.access(environment: ProcessEnvironment.variable, disk: RealDisk())

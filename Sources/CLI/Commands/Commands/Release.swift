@@ -57,6 +57,7 @@ struct Release: ControllerCommand {
 
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        try cluster.requireManaged(or: "to stop its backups, run quorate delete ec \(self.name)")
         if let refusal = ReleaseView.refusal(cluster) { throw CommandError(.unsafe, refusal) }
         let units = try cluster.status.members.map { member throws(CommandError) in try MemberUnit(member, of: self.name) }
         let far = zip(cluster.status.members, units).filter { $0.1 == nil }.map(\.0)

@@ -46,9 +46,7 @@ struct Restart: ControllerCommand {
     func run(in context: Context) async throws {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.get(EtcdCluster.self, name)
-        guard cluster.spec.external == nil else {
-            throw CommandError(.unsafe, "\(name) is an external cluster: restart its members with the tool that runs them")
-        }
+        try cluster.requireManaged(or: "restart its members with the tool that runs them")
         if let order = self.orderUnderWay(in: cluster) {
             context.note("The same restart is already in progress, and is not repeated.\n")
             return try await self.follow(order, of: cluster, in: context)

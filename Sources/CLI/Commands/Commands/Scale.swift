@@ -43,6 +43,8 @@ struct Scale: ControllerCommand {
     func run(in context: Context) async throws {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.patch(EtcdCluster.self, name, #"{"spec":{"replicas":\#(self.replicas)}}"#)
+        // Only the default number passes validation for an external cluster, and that patch changes nothing.
+        try cluster.requireManaged(or: "change its members with the tool that runs them")
         context.print("\(cluster.reference) scaled to \(Human.count(cluster.spec.replicas, "member"))")
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }

@@ -53,7 +53,9 @@ final class DrillConnector: EtcdConnector {
                 certificate: try text(files.certFile), key: try text(files.keyFile),
                 authorities: try files.caFile.map { path throws(CommandError) in try text(path) })
         } else {
-            let issued = try await client.certify("drill", publicKey: self.pair.publicKey, for: cluster.metadata.name)
+            // The data may have users although the spec has no password. etcd then takes the certificate's name as the user.
+            let issued = try await client.certify(
+                user == nil ? "root" : "drill", publicKey: self.pair.publicKey, for: cluster.metadata.name)
             fresh = ClientCredentials(
                 certificate: issued.certificate, key: self.pair.privateKey, authorities: issued.authorities)
         }

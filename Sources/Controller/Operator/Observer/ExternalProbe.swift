@@ -35,6 +35,9 @@ package struct ExternalProbe: Sendable {
         }
         probes = probes.map { $0.checked(against: clusterID) }
         external.failure = probes.first { $0.failure != nil }.map { "\($0.name): \($0.failure ?? "")" }
+        if external.failure == nil, probes.allSatisfy({ $0.status?.isLearner == true }) {
+            external.failure = "only learners respond, and they serve no linearizable reads: add a voting member's endpoint"
+        }
         observed.userRefusal = probes.allSatisfy { $0.status == nil } ? probes.first(where: \.needsUser)?.failure : nil
 
         if let member = Self.best(of: probes) {

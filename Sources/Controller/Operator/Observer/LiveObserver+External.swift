@@ -4,6 +4,7 @@ package import EtcdAPI
 internal import EtcdWire
 package import Platform
 package import Resources
+internal import Runtimes
 internal import WALArchive
 
 /// Reads the credentials of external clusters.
@@ -22,6 +23,11 @@ extension LiveObserver {
             let probe = ExternalProbe(
                 connector: self.connector, credentials: access?.credentials, timeout: max(self.adoptionTimeout, .seconds(3)))
             var observed = await probe.observe(spec, cluster.status)
+            // On Kubernetes, a directory store may be lost with the operator's pod.
+            if let mounts = await self.runtime.volumes(of: ClusterPaths(cluster).cluster)?.controllerMounts {
+                observed.volumes = VolumeObservation()
+                observed.volumes?.controllerMounts = mounts
+            }
             observed.certificateFiles = access?.expiry ?? [:]
             for member in observed.members { self.credentials.scoped(to: cluster)[member.endpoint] = access?.credentials }
             return observed

@@ -164,9 +164,10 @@ struct Conditions {
             return self.make("BackupReady", .false, "NoSnapshot", message)
         }
         if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
+            let start = self.builder.spec.external == nil ? "the last restore" : "the last gap"
             return self.make(
                 "BackupReady", .false, "NoSnapshot",
-                "Every snapshot predates the last restore, so none has the writes made since.")
+                "Every snapshot predates \(start), so none has the writes made since.")
         }
         guard let last = self.status.backup.lastSnapshot else {
             return self.make("BackupReady", .false, "NoSnapshot", "There is no snapshot yet.")

@@ -52,12 +52,22 @@ package struct Diagnosis: Sendable {
         self.hashesAgreeAt = data.proven == .same && data.last?.hashes.count != 1 ? data.last?.revision : nil
         self.problems = result.troubles.map { Problem(summary: $0.what, message: $0.message, remedy: $0.remedy) }
         self.checkVersions()
+        for learner in self.status.members where learner.state == .learner && learner.unhealthySince != nil {
+            self.problems.append(
+                Problem(
+                    summary: "Learner down", message: "\(learner.name): \(learner.errors.first ?? "it has no leader")",
+                    remedy: "Start it, or remove it: etcdctl member remove \(learner.id)"))
+        }
 
         let unmeasured = self.members.map(\.status.name).filter { histories[$0] == nil }
         if !unmeasured.isEmpty {
             self.notChecked.append(
                 "Latency, load, quota and fragmentation of \(MetricText.list(unmeasured)): /metrics could not be read at the "
                     + "client URL.")
+        }
+        if self.members.contains(where: { $0.status.endpoint.hasPrefix("https:") }) {
+            let files = observed.certificateFiles.keys.sorted().joined(separator: ", ")
+            self.notChecked.append("The expiry of certificates\(files.isEmpty ? "" : " other than \(files)").")
         }
         if data.proven == nil { self.notChecked.append("HashKV: \(data.last?.failure ?? "no comparison was completed").") }
     }

@@ -31,7 +31,9 @@ extension Story {
         let command = owner.etcdctlVariables + ["sh", "-c", "quorate diagnose --seconds 1 -o json 2>/dev/null || true"]
         let report = try Node.read(json: Array(try await self.workspace.run(command).utf8))
         try #require(report["members"]?.sequence?.map { $0["state"]?.string } == ["Ready", "Ready", "Ready"])
-        try #require(report["hashesAgreeAtRevision"] != nil && report["notChecked"]?.sequence == [])
+        try #require(
+            report["hashesAgreeAtRevision"] != nil
+                && report["members"]?.sequence?.allSatisfy { $0["dbSizeQuota"] != nil } == true)
         let spec = try await self.workspace.run(owner.etcdctlVariables + ["quorate", "diagnose", "-o", "spec"])
         try #require(Manifest.read(Array(spec.utf8), file: "spec").errors == [], "\(spec)")
         let refusal = try await self.quorate("restore", Workspace.cluster, exitCode: 1)

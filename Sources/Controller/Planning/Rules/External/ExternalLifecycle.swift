@@ -86,10 +86,10 @@ extension RuleContext {
             return "No member that responds has a leader. Start the missing members, or check the network between them."
         }
         if let refusal = self.userRefusal {
-            return "etcd refuses the controller: \(refusal). Make sure that \(self.userRemedy)."
+            return "etcd refuses the credentials: \(refusal). Make sure that \(self.userRemedy)."
         }
         if let mismatch = self.clusterMismatch, self.view.members.allSatisfy({ $0.response == nil }) { return mismatch }
-        return "The cluster cannot be read: \(self.input.observed.external?.failure ?? "no member responds")."
+        return "The cluster cannot be read: \(self.input.observed.external?.failure ?? "no member responds")"
     }
 
     /// Says which other cluster responds at an endpoint of the spec; nil if none does.
