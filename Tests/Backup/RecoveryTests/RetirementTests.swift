@@ -84,7 +84,8 @@ import WriteAheadLog
             for segment in catalog.closed { try directory.verify(segment) }
             let marks = try (catalog.closed.map(\.name) + catalog.open).flatMap { try directory.times(of: $0) }
             let first = try #require(marks.first { $0.index >= index })
-            #expect(proof == TimeMark(index: index, time: first.time), comment)
+            // An archive dates only the entries that it has, and the first one is entry 1.
+            #expect(proof == (index == 0 ? nil : TimeMark(index: index, time: first.time)), comment)
         }
         // It goes on where it was, now and after a restart.
         let log = try WriteAheadLog.open(Self.log, after: WALSnapshot(), disk: disk).log

@@ -373,6 +373,8 @@ struct DecideTests {
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
         let clusterID = play.status.clusterID ?? ""
         let commit = play.model.observe(play.cluster).probes.compactMap { $0.status?.raftIndex }.max() ?? 0
+        // A recovery window reaches at least its snapshot, so the archive must be later to decide where it ends.
+        play.now = play.now + .seconds(20)
         let opened = play.now - .seconds(100)
         // A restore begins with a snapshot, and the archive goes on from it: one is taken though none is scheduled.
         let snapshots = play.input.observed.snapshots?.snapshots ?? []
