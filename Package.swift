@@ -35,6 +35,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "NIOHTTP1 NIOPosix NIOSSL"),
     ],
     "Backup": [
+        Module("KubernetesStorage", "EtcdWire Platform YAML"),
         Module("KineTable", "CSQLite Platform"),
         Module("Backups", "Codecs Digests Domain Platform YAML"),
         Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
@@ -248,7 +249,7 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// time to compile a module.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Codecs MemberCore Member Simulation",
+    "Codecs MemberCore Member Simulation KubernetesStorage",
     "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [
