@@ -14,7 +14,9 @@ extension Node {
             for (index, entry) in mapping.entries.enumerated() {
                 // The first entry follows on the line of the dash that it belongs to.
                 if index > 0 || output.isEmpty || output.hasSuffix("\n") { output += margin }
-                output += plainOrQuoted(entry.key) + ":"
+                let key = plainOrQuoted(entry.key)
+                // YAML limits a key without `?` to 1024 characters.
+                output += key.utf8.count < 1024 ? "\(key):" : "? \(key)\n\(margin):"
                 entry.value.writeEntry(to: &output, indent: indent)
             }
         case .sequence(let elements) where !elements.isEmpty:
