@@ -148,6 +148,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("WriteAheadLogTests", "EtcdWire Platform TestSupport WriteAheadLog"),
     ],
     "Backup": [
+        Module("KubernetesStorageTests", "KubernetesStorage Mutations Platform YAML", exclude: ["Served"]),
         Module("FakeBackupStore", "Backups Platform"),
         Module("BackupsTests", "Backups Codecs Digests Domain FakeBackupStore Platform WALArchive"),
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
@@ -193,7 +194,9 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
     ],
     "Testing": [
-        Module("Mutations", "Backups Bolt Codecs Digests EtcdWire HTTPServer Platform Recovery Store WALArchive WriteAheadLog"),
+        Module(
+            "Mutations", "Backups Bolt Codecs Digests EtcdWire HTTPServer KubernetesStorage Platform Recovery Store WALArchive",
+            "WriteAheadLog YAML"),
         Module("TestSupport", "Platform"),
         Module("LinearizabilityTests", "EtcdWire Linearizability Platform Store", exclude: ["Histories"]),
         Module("SimulationTests", "ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),

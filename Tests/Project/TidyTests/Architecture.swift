@@ -36,5 +36,5 @@ enum Architecture {
     ]
 
     /// The modules that have only pure functions and state machines.
-    static let pure: Set<String> = ["Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState"]
+    static let pure: Set<String> = ["Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "KubernetesStorage"]
 }

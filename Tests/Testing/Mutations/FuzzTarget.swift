@@ -34,6 +34,8 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
     case zip
     /// A piece, manifest, start file or timestamp file of a WAL archive, with the checksum of its JSON corrected.
     case archive
+    /// A key or value that Kubernetes stores: protobuf, JSON or CBOR.
+    case kubernetes
 
     /// More bytes than this say nothing new.
     public static let limit = 1 << 20
@@ -54,6 +56,7 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
         case .age, .gzip, .zstd: _ = Self.decodeStream(bytes)
         case .zip: _ = Self.decodeZip(bytes)
         case .archive: _ = Self.readArchiveFile(bytes)
+        case .kubernetes: Self.decodeKubernetes(bytes)
         }
     }
 
@@ -83,6 +86,7 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
         case .zstd: return try Self.zstdSeeds()
         case .zip: return Self.zipSeeds()
         case .archive: return try Self.archiveSeeds()
+        case .kubernetes: return Self.kubernetesSeeds()
         case .json:
             let member = ClusterMember(id: 7, peerURLs: ["http://h:1"], name: "m", clientURLs: ["http://h:2"])
             let tree = V2Membership(members: [member], removed: [8], clusterVersion: "3.5.0")

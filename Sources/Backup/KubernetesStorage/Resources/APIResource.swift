@@ -25,7 +25,7 @@ package struct APIResource: Sendable, Hashable, CustomStringConvertible {
     /// Hashes the path.
     package func hash(into hasher: inout Hasher) { hasher.combine(self.path) }
 
-    /// Finds a resource as kubectl does: by plural, kind or short name in any case, optionally with `.GROUP` or `.VERSION.GROUP`.
+    /// Finds a resource as kubectl does: by plural, kind or short name in any case, with optional `.GROUP` or `.VERSION.GROUP`.
     package static func builtIn(named name: String) -> APIResource? {
         var parts = name.lowercased().split(separator: ".", omittingEmptySubsequences: false).map(String.init)[...]
         guard let first = parts.popFirst(), let resource = Self.builtIns.first(where: { $0.names.contains(first) })?.resource

@@ -1,0 +1,209 @@
+internal import Platform
+
+/// Values that kube-apiserver 1.34 wrote to etcd. `KubernetesStorageTests/Served` has the JSON that it served for each.
+package enum KubernetesSample: CaseIterable, Sendable {
+    case statefulSet, service, job, secret, lease, claim, deviceClass, crd, json, cbor
+
+    package var value: [UInt8] { Base64.decode(self.base64.utf8.filter { $0 > 0x20 }) ?? [] }
+
+    private var base64: String {
+        switch self {
+        case .statefulSet:
+            """
+            azhzAAoWCgdhcHBzL3YxEgtTdGF0ZWZ1bFNldBLkJgr9IAoBYRIAGgdkZWZhdWx0IgAqJDVmM2QwZWZmLTVhZWUtNDAwZi05N2E4LTM2ZTcxZDZmMDVm
+            YzIAOAFCCAiUh8/ZBhAAWgYKAXQSAXRi8QsKMGt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbhK8C3siYXBpVmVy
+            c2lvbiI6ImFwcHMvdjEiLCJraW5kIjoiU3RhdGVmdWxTZXQiLCJtZXRhZGF0YSI6eyJhbm5vdGF0aW9ucyI6e30sImxhYmVscyI6eyJ0IjoidCJ9LCJu
+            YW1lIjoiYSIsIm5hbWVzcGFjZSI6ImRlZmF1bHQifSwic3BlYyI6eyJzZWxlY3RvciI6eyJtYXRjaExhYmVscyI6eyJhIjoiU3RhdGVmdWxTZXQifX0s
+            InRlbXBsYXRlIjp7Im1ldGFkYXRhIjp7ImxhYmVscyI6eyJhIjoiU3RhdGVmdWxTZXQifX0sInNwZWMiOnsiYWZmaW5pdHkiOnsicG9kQWZmaW5pdHki
+            OnsicmVxdWlyZWREdXJpbmdTY2hlZHVsaW5nSWdub3JlZER1cmluZ0V4ZWN1dGlvbiI6W3sibGFiZWxTZWxlY3RvciI6e30sInRvcG9sb2d5S2V5Ijoi
+            YSJ9XX19LCJjb250YWluZXJzIjpbeyJhcmdzIjpbIiIsIm9uIl0sImVudiI6W3sibmFtZSI6IkUiLCJ2YWx1ZSI6IiJ9LHsibmFtZSI6IkYiLCJ2YWx1
+            ZUZyb20iOnsicmVzb3VyY2VGaWVsZFJlZiI6eyJyZXNvdXJjZSI6ImxpbWl0cy5jcHUifX19LHsibmFtZSI6IkciLCJ2YWx1ZUZyb20iOnsic2VjcmV0
+            S2V5UmVmIjp7ImtleSI6ImsiLCJuYW1lIjoiYSIsIm9wdGlvbmFsIjpmYWxzZX19fV0sImVudkZyb20iOlt7ImNvbmZpZ01hcFJlZiI6eyJuYW1lIjoi
+            YSJ9fV0sImltYWdlIjoiaSIsImxpZmVjeWNsZSI6eyJwcmVTdG9wIjp7InNsZWVwIjp7InNlY29uZHMiOjB9fX0sImxpdmVuZXNzUHJvYmUiOnsiaHR0
+            cEdldCI6eyJodHRwSGVhZGVycyI6W3sibmFtZSI6ImEiLCJ2YWx1ZSI6IiJ9XSwicG9ydCI6ImgifX0sIm5hbWUiOiJjIiwicG9ydHMiOlt7ImNvbnRh
+            aW5lclBvcnQiOjgwLCJuYW1lIjoiaCJ9XSwicmVhZGluZXNzUHJvYmUiOnsiZ3JwYyI6eyJwb3J0IjoxfX0sInJlc291cmNlcyI6eyJsaW1pdHMiOnsi
+            Y3B1IjoiNTAwbSIsIm1lbW9yeSI6IjFHaSJ9fSwic2VjdXJpdHlDb250ZXh0Ijp7ImNhcGFiaWxpdGllcyI6e30sInByaXZpbGVnZWQiOmZhbHNlLCJy
+            dW5Bc1VzZXIiOjB9fV0sInNlY3VyaXR5Q29udGV4dCI6eyJzdXBwbGVtZW50YWxHcm91cHMiOlswLDVdfSwidG9sZXJhdGlvbnMiOlt7ImVmZmVjdCI6
+            Ik5vRXhlY3V0ZSIsIm9wZXJhdG9yIjoiRXhpc3RzIiwidG9sZXJhdGlvblNlY29uZHMiOi0xfV0sInZvbHVtZXMiOlt7ImVtcHR5RGlyIjp7fSwibmFt
+            ZSI6ImUifSx7Im5hbWUiOiJwIiwicHJvamVjdGVkIjp7fX0seyJlcGhlbWVyYWwiOnsidm9sdW1lQ2xhaW1UZW1wbGF0ZSI6eyJzcGVjIjp7ImFjY2Vz
+            c01vZGVzIjpbIlJlYWRXcml0ZU9uY2UiXSwicmVzb3VyY2VzIjp7InJlcXVlc3RzIjp7InN0b3JhZ2UiOjF9fX19fSwibmFtZSI6InEifV19fSwidm9s
+            dW1lQ2xhaW1UZW1wbGF0ZXMiOlt7Im1ldGFkYXRhIjp7Im5hbWUiOiJ2In0sInNwZWMiOnsiYWNjZXNzTW9kZXMiOlsiUmVhZFdyaXRlT25jZSJdLCJy
+            ZXNvdXJjZXMiOnsicmVxdWVzdHMiOnsic3RvcmFnZSI6IjFHaSJ9fSwic3RvcmFnZUNsYXNzTmFtZSI6IiJ9fV19fQqKAfUBChdrdWJlLWNvbnRyb2xs
+            ZXItbWFuYWdlchIGVXBkYXRlGgdhcHBzL3YxIggIlIfP2QYQADIIRmllbGRzVjE6rAEKqQF7ImY6c3RhdHVzIjp7ImY6Y29sbGlzaW9uQ291bnQiOnt9
+            LCJmOmN1cnJlbnRSZXBsaWNhcyI6e30sImY6Y3VycmVudFJldmlzaW9uIjp7fSwiZjpvYnNlcnZlZEdlbmVyYXRpb24iOnt9LCJmOnJlcGxpY2FzIjp7
+            fSwiZjp1cGRhdGVSZXZpc2lvbiI6e30sImY6dXBkYXRlZFJlcGxpY2FzIjp7fX19QgZzdGF0dXOKAcASChlrdWJlY3RsLWNsaWVudC1zaWRlLWFwcGx5
+            EgZVcGRhdGUaB2FwcHMvdjEiCAiUh8/ZBhAAMghGaWVsZHNWMTr7EQr4EXsiZjptZXRhZGF0YSI6eyJmOmFubm90YXRpb25zIjp7Ii4iOnt9LCJmOmt1
+            YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbiI6e319LCJmOmxhYmVscyI6eyIuIjp7fSwiZjp0Ijp7fX19LCJmOnNw
+            ZWMiOnsiZjpwZXJzaXN0ZW50Vm9sdW1lQ2xhaW1SZXRlbnRpb25Qb2xpY3kiOnsiLiI6e30sImY6d2hlbkRlbGV0ZWQiOnt9LCJmOndoZW5TY2FsZWQi
+            Ont9fSwiZjpwb2RNYW5hZ2VtZW50UG9saWN5Ijp7fSwiZjpyZXBsaWNhcyI6e30sImY6cmV2aXNpb25IaXN0b3J5TGltaXQiOnt9LCJmOnNlbGVjdG9y
+            Ijp7fSwiZjp0ZW1wbGF0ZSI6eyJmOm1ldGFkYXRhIjp7ImY6bGFiZWxzIjp7Ii4iOnt9LCJmOmEiOnt9fX0sImY6c3BlYyI6eyJmOmFmZmluaXR5Ijp7
+            Ii4iOnt9LCJmOnBvZEFmZmluaXR5Ijp7Ii4iOnt9LCJmOnJlcXVpcmVkRHVyaW5nU2NoZWR1bGluZ0lnbm9yZWREdXJpbmdFeGVjdXRpb24iOnt9fX0s
+            ImY6Y29udGFpbmVycyI6eyJrOntcIm5hbWVcIjpcImNcIn0iOnsiLiI6e30sImY6YXJncyI6e30sImY6ZW52Ijp7Ii4iOnt9LCJrOntcIm5hbWVcIjpc
+            IkVcIn0iOnsiLiI6e30sImY6bmFtZSI6e319LCJrOntcIm5hbWVcIjpcIkZcIn0iOnsiLiI6e30sImY6bmFtZSI6e30sImY6dmFsdWVGcm9tIjp7Ii4i
+            Ont9LCJmOnJlc291cmNlRmllbGRSZWYiOnt9fX0sIms6e1wibmFtZVwiOlwiR1wifSI6eyIuIjp7fSwiZjpuYW1lIjp7fSwiZjp2YWx1ZUZyb20iOnsi
+            LiI6e30sImY6c2VjcmV0S2V5UmVmIjp7fX19fSwiZjplbnZGcm9tIjp7fSwiZjppbWFnZSI6e30sImY6aW1hZ2VQdWxsUG9saWN5Ijp7fSwiZjpsaWZl
+            Y3ljbGUiOnsiLiI6e30sImY6cHJlU3RvcCI6eyIuIjp7fSwiZjpzbGVlcCI6eyIuIjp7fSwiZjpzZWNvbmRzIjp7fX19fSwiZjpsaXZlbmVzc1Byb2Jl
+            Ijp7Ii4iOnt9LCJmOmZhaWx1cmVUaHJlc2hvbGQiOnt9LCJmOmh0dHBHZXQiOnsiLiI6e30sImY6aHR0cEhlYWRlcnMiOnt9LCJmOnBhdGgiOnt9LCJm
+            OnBvcnQiOnt9LCJmOnNjaGVtZSI6e319LCJmOnBlcmlvZFNlY29uZHMiOnt9LCJmOnN1Y2Nlc3NUaHJlc2hvbGQiOnt9LCJmOnRpbWVvdXRTZWNvbmRz
+            Ijp7fX0sImY6bmFtZSI6e30sImY6cG9ydHMiOnsiLiI6e30sIms6e1wiY29udGFpbmVyUG9ydFwiOjgwLFwicHJvdG9jb2xcIjpcIlRDUFwifSI6eyIu
+            Ijp7fSwiZjpjb250YWluZXJQb3J0Ijp7fSwiZjpuYW1lIjp7fSwiZjpwcm90b2NvbCI6e319fSwiZjpyZWFkaW5lc3NQcm9iZSI6eyIuIjp7fSwiZjpm
+            YWlsdXJlVGhyZXNob2xkIjp7fSwiZjpncnBjIjp7Ii4iOnt9LCJmOnBvcnQiOnt9LCJmOnNlcnZpY2UiOnt9fSwiZjpwZXJpb2RTZWNvbmRzIjp7fSwi
+            ZjpzdWNjZXNzVGhyZXNob2xkIjp7fSwiZjp0aW1lb3V0U2Vjb25kcyI6e319LCJmOnJlc291cmNlcyI6eyIuIjp7fSwiZjpsaW1pdHMiOnsiLiI6e30s
+            ImY6Y3B1Ijp7fSwiZjptZW1vcnkiOnt9fX0sImY6c2VjdXJpdHlDb250ZXh0Ijp7Ii4iOnt9LCJmOmNhcGFiaWxpdGllcyI6e30sImY6cHJpdmlsZWdl
+            ZCI6e30sImY6cnVuQXNVc2VyIjp7fX0sImY6dGVybWluYXRpb25NZXNzYWdlUGF0aCI6e30sImY6dGVybWluYXRpb25NZXNzYWdlUG9saWN5Ijp7fX19
+            LCJmOmRuc1BvbGljeSI6e30sImY6cmVzdGFydFBvbGljeSI6e30sImY6c2NoZWR1bGVyTmFtZSI6e30sImY6c2VjdXJpdHlDb250ZXh0Ijp7Ii4iOnt9
+            LCJmOnN1cHBsZW1lbnRhbEdyb3VwcyI6e319LCJmOnRlcm1pbmF0aW9uR3JhY2VQZXJpb2RTZWNvbmRzIjp7fSwiZjp0b2xlcmF0aW9ucyI6e30sImY6
+            dm9sdW1lcyI6eyIuIjp7fSwiazp7XCJuYW1lXCI6XCJlXCJ9Ijp7Ii4iOnt9LCJmOmVtcHR5RGlyIjp7fSwiZjpuYW1lIjp7fX0sIms6e1wibmFtZVwi
+            OlwicFwifSI6eyIuIjp7fSwiZjpuYW1lIjp7fSwiZjpwcm9qZWN0ZWQiOnsiLiI6e30sImY6ZGVmYXVsdE1vZGUiOnt9LCJmOnNvdXJjZXMiOnt9fX0s
+            Ims6e1wibmFtZVwiOlwicVwifSI6eyIuIjp7fSwiZjplcGhlbWVyYWwiOnsiLiI6e30sImY6dm9sdW1lQ2xhaW1UZW1wbGF0ZSI6eyIuIjp7fSwiZjpt
+            ZXRhZGF0YSI6e30sImY6c3BlYyI6eyIuIjp7fSwiZjphY2Nlc3NNb2RlcyI6e30sImY6cmVzb3VyY2VzIjp7Ii4iOnt9LCJmOnJlcXVlc3RzIjp7Ii4i
+            Ont9LCJmOnN0b3JhZ2UiOnt9fX0sImY6dm9sdW1lTW9kZSI6e319fX0sImY6bmFtZSI6e319fX19LCJmOnVwZGF0ZVN0cmF0ZWd5Ijp7ImY6cm9sbGlu
+            Z1VwZGF0ZSI6eyIuIjp7fSwiZjpwYXJ0aXRpb24iOnt9fSwiZjp0eXBlIjp7fX0sImY6dm9sdW1lQ2xhaW1UZW1wbGF0ZXMiOnt9fX1CABK1BQgBEhIK
+            EAoBYRILU3RhdGVmdWxTZXQajAQKIgoAEgAaACIAKgAyADgAQgBaEAoBYRILU3RhdGVmdWxTZXQS5QMKCQoBZRIEEgIKAAoLCgFwEgbSAQMQpAMKTQoB
+            cRJI6gFFCkMKEAoAEgAaACIAKgAyADgAQgASLwoNUmVhZFdyaXRlT25jZRIQEg4KB3N0b3JhZ2USAwoBMRoAMgpGaWxlc3lzdGVtEoMCCgFjEgFpIgAi
+            Am9uKgAyDgoBaBAAGFAiA1RDUCoAOgUKAUUSADocCgFGEgAaFRITCgASCmxpbWl0cy5jcHUaAwoBMDoTCgFHEgAaDCIKCgMKAWESAWsYAEIgCg0KA2Nw
+            dRIGCgQ1MDBtCg8KBm1lbW9yeRIFCgMxR2lSKQodEhsKAS8SBwgBEAAaAWgaACIESFRUUCoFCgFhEgAQABgBIAooATADWhIKBiIECAESABAAGAEgCigB
+            MANiBhIEIgIIAGoUL2Rldi90ZXJtaW5hdGlvbi1sb2dyBkFsd2F5c3oGCgAQACAAgAEAiAEAkAEAmgEJCgASBQoDCgFhogEERmlsZRoGQWx3YXlzIB4y
+            DENsdXN0ZXJGaXJzdEIASgBSAFgAYABoAHIEIAAgBYIBAIoBAJIBCRIHCgUKABoBYZoBEWRlZmF1bHQtc2NoZWR1bGVysgEiCgASBkV4aXN0cxoAIglO
+            b0V4ZWN1dGUo////////////AcIBACJTChEKAXYSABoAIgAqADIAOABCABIzCg1SZWFkV3JpdGVPbmNlEhISEAoHc3RvcmFnZRIFCgMxR2kaACoAMgpG
+            aWxlc3lzdGVtGgkKB1BlbmRpbmcqADIMT3JkZXJlZFJlYWR5OhMKDVJvbGxpbmdVcGRhdGUSAggAQApIAFIQCgZSZXRhaW4SBlJldGFpbhoqCAEQARgA
+            IAEoATIMYS01NTY2Yzg1OGM1OgxhLTU1NjZjODU4YzVIAFgAGgAiAA==
+            """
+        case .service:
+            """
+            azhzAAoNCgJ2MRIHU2VydmljZRK9CQqLCAoBYRIAGgdkZWZhdWx0IgAqJGVkYWU2OTUzLTQ5ZTEtNDI4NC1iNThiLTkwOTA2ZTNjM2U5NzIAOABCCAiU
+            h8/ZBhAAWgYKAXQSAXRi4wIKMGt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbhKuAnsiYXBpVmVyc2lvbiI6InYx
+            Iiwia2luZCI6IlNlcnZpY2UiLCJtZXRhZGF0YSI6eyJhbm5vdGF0aW9ucyI6e30sImxhYmVscyI6eyJ0IjoidCJ9LCJuYW1lIjoiYSIsIm5hbWVzcGFj
+            ZSI6ImRlZmF1bHQifSwic3BlYyI6eyJleHRlcm5hbFRyYWZmaWNQb2xpY3kiOiJMb2NhbCIsInBvcnRzIjpbeyJuYW1lIjoiYSIsInBvcnQiOjgwLCJ0
+            YXJnZXRQb3J0IjoiaCJ9LHsibmFtZSI6ImIiLCJub2RlUG9ydCI6MzAwMDEsInBvcnQiOjgxfV0sInNlbGVjdG9yIjp7ImEiOiJEZXBsb3ltZW50In0s
+            InR5cGUiOiJMb2FkQmFsYW5jZXIifX0KigHVBAoZa3ViZWN0bC1jbGllbnQtc2lkZS1hcHBseRIGVXBkYXRlGgJ2MSIICJSHz9kGEAAyCEZpZWxkc1Yx
+            OpUECpIEeyJmOm1ldGFkYXRhIjp7ImY6YW5ub3RhdGlvbnMiOnsiLiI6e30sImY6a3ViZWN0bC5rdWJlcm5ldGVzLmlvL2xhc3QtYXBwbGllZC1jb25m
+            aWd1cmF0aW9uIjp7fX0sImY6bGFiZWxzIjp7Ii4iOnt9LCJmOnQiOnt9fX0sImY6c3BlYyI6eyJmOmFsbG9jYXRlTG9hZEJhbGFuY2VyTm9kZVBvcnRz
+            Ijp7fSwiZjpleHRlcm5hbFRyYWZmaWNQb2xpY3kiOnt9LCJmOmludGVybmFsVHJhZmZpY1BvbGljeSI6e30sImY6cG9ydHMiOnsiLiI6e30sIms6e1wi
+            cG9ydFwiOjgwLFwicHJvdG9jb2xcIjpcIlRDUFwifSI6eyIuIjp7fSwiZjpuYW1lIjp7fSwiZjpwb3J0Ijp7fSwiZjpwcm90b2NvbCI6e30sImY6dGFy
+            Z2V0UG9ydCI6e319LCJrOntcInBvcnRcIjo4MSxcInByb3RvY29sXCI6XCJUQ1BcIn0iOnsiLiI6e30sImY6bmFtZSI6e30sImY6bm9kZVBvcnQiOnt9
+            LCJmOnBvcnQiOnt9LCJmOnByb3RvY29sIjp7fSwiZjp0YXJnZXRQb3J0Ijp7fX19LCJmOnNlbGVjdG9yIjp7fSwiZjpzZXNzaW9uQWZmaW5pdHkiOnt9
+            LCJmOnR5cGUiOnt9fX1CABKoAQoXCgFhEgNUQ1AYUCIHCAEQABoBaCj28QEKFgoBYhIDVENQGFEiBggAEFEaACix6gESDwoBYRIKRGVwbG95bWVudBoN
+            MTAuOTYuMjE0LjIwMSIMTG9hZEJhbGFuY2VyOgROb25lQgBSAFoFTG9jYWxg/OsBaACKAQtTaW5nbGVTdGFja5IBDTEwLjk2LjIxNC4yMDGaAQRJUHY0
+            oAEBsgEHQ2x1c3RlchoCCgAaACIA
+            """
+        case .job:
+            """
+            azhzAAoPCghiYXRjaC92MRIDSm9iErYLCtMHCgFqEgAaB2RlZmF1bHQiACokOGNkYTZhNTgtYWUwMC00MTU1LWIwMDYtOTc4NjNhZGZlZTY2MgA4AUII
+            CN+Hz9kGEABaSgoiYmF0Y2gua3ViZXJuZXRlcy5pby9jb250cm9sbGVyLXVpZBIkOGNkYTZhNTgtYWUwMC00MTU1LWIwMDYtOTc4NjNhZGZlZTY2WiEK
+            HGJhdGNoLmt1YmVybmV0ZXMuaW8vam9iLW5hbWUSAWpaNgoOY29udHJvbGxlci11aWQSJDhjZGE2YTU4LWFlMDAtNDE1NS1iMDA2LTk3ODYzYWRmZWU2
+            NloNCghqb2ItbmFtZRIBaooBtwEKF2t1YmUtY29udHJvbGxlci1tYW5hZ2VyEgZVcGRhdGUaCGJhdGNoL3YxIggI34fP2QYQADIIRmllbGRzVjE6bgps
+            eyJmOnN0YXR1cyI6eyJmOmFjdGl2ZSI6e30sImY6cmVhZHkiOnt9LCJmOnN0YXJ0VGltZSI6e30sImY6dGVybWluYXRpbmciOnt9LCJmOnVuY291bnRl
+            ZFRlcm1pbmF0ZWRQb2RzIjp7fX19QgZzdGF0dXOKAZoECg5rdWJlY3RsLWNyZWF0ZRIGVXBkYXRlGghiYXRjaC92MSIICN+Hz9kGEAAyCEZpZWxkc1Yx
+            Ot8DCtwDeyJmOnNwZWMiOnsiZjpiYWNrb2ZmTGltaXQiOnt9LCJmOmNvbXBsZXRpb25Nb2RlIjp7fSwiZjpjb21wbGV0aW9ucyI6e30sImY6bWFudWFs
+            U2VsZWN0b3IiOnt9LCJmOnBhcmFsbGVsaXNtIjp7fSwiZjpwb2RSZXBsYWNlbWVudFBvbGljeSI6e30sImY6c3VzcGVuZCI6e30sImY6dGVtcGxhdGUi
+            OnsiZjpzcGVjIjp7ImY6Y29udGFpbmVycyI6eyJrOntcIm5hbWVcIjpcImpcIn0iOnsiLiI6e30sImY6aW1hZ2UiOnt9LCJmOmltYWdlUHVsbFBvbGlj
+            eSI6e30sImY6bmFtZSI6e30sImY6cmVzb3VyY2VzIjp7fSwiZjp0ZXJtaW5hdGlvbk1lc3NhZ2VQYXRoIjp7fSwiZjp0ZXJtaW5hdGlvbk1lc3NhZ2VQ
+            b2xpY3kiOnt9fX0sImY6ZG5zUG9saWN5Ijp7fSwiZjpyZXN0YXJ0UG9saWN5Ijp7fSwiZjpzY2hlZHVsZXJOYW1lIjp7fSwiZjpzZWN1cml0eUNvbnRl
+            eHQiOnt9LCJmOnRlcm1pbmF0aW9uR3JhY2VQZXJpb2RTZWNvbmRzIjp7fX19fX1CABLDAwgBEAEiTApKCiJiYXRjaC5rdWJlcm5ldGVzLmlvL2NvbnRy
+            b2xsZXItdWlkEiQ4Y2RhNmE1OC1hZTAwLTQxNTUtYjAwNi05Nzg2M2FkZmVlNjYoADLHAgrGAQoAEgAaACIAKgAyADgAQgBaSgoiYmF0Y2gua3ViZXJu
+            ZXRlcy5pby9jb250cm9sbGVyLXVpZBIkOGNkYTZhNTgtYWUwMC00MTU1LWIwMDYtOTc4NjNhZGZlZTY2WiEKHGJhdGNoLmt1YmVybmV0ZXMuaW8vam9i
+            LW5hbWUSAWpaNgoOY29udHJvbGxlci11aWQSJDhjZGE2YTU4LWFlMDAtNDE1NS1iMDA2LTk3ODYzYWRmZWU2NloNCghqb2ItbmFtZRIBahJ8EjgKAWoS
+            AWkqAEIAahQvZGV2L3Rlcm1pbmF0aW9uLWxvZ3IGQWx3YXlzgAEAiAEAkAEAogEERmlsZRoFTmV2ZXIgHjIMQ2x1c3RlckZpcnN0QgBKAFIAWABgAGgA
+            cgCCAQCKAQCaARFkZWZhdWx0LXNjaGVkdWxlcsIBADgGSgpOb25JbmRleGVkUAByE1Rlcm1pbmF0aW5nT3JGYWlsZWQaGBIICN+Hz9kGEAAgASgAMAA6
+            AEIASABYABoAIgA=
+            """
+        case .secret:
+            """
+            azhzAAoMCgJ2MRIGU2VjcmV0EsUDCqUDCgFzEgAaB2RlZmF1bHQiACokODcxZjcyYjAtNDMzOC00Y2UzLThiZGItYWE5MjQ3MWRmZmRlMgA4AEIICN+H
+            z9kGEABikwEKMGt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbhJfeyJraW5kIjoiU2VjcmV0IiwiYXBpVmVyc2lv
+            biI6InYxIiwibWV0YWRhdGEiOnsibmFtZSI6InMifSwiZGF0YSI6eyJwYXNzd29yZCI6ImFIVnVkR1Z5TWc9PSJ9fQqKAccBCg5rdWJlY3RsLWNyZWF0
+            ZRIGVXBkYXRlGgJ2MSIICN+Hz9kGEAAyCEZpZWxkc1YxOpIBCo8BeyJmOmRhdGEiOnsiLiI6e30sImY6cGFzc3dvcmQiOnt9fSwiZjptZXRhZGF0YSI6
+            eyJmOmFubm90YXRpb25zIjp7Ii4iOnt9LCJmOmt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbiI6e319fSwiZjp0
+            eXBlIjp7fX1CABITCghwYXNzd29yZBIHaHVudGVyMhoGT3BhcXVlGgAiAA==
+            """
+        case .lease:
+            """
+            azhzAAofChZjb29yZGluYXRpb24uazhzLmlvL3YxEgVMZWFzZRLGBAq1BAoBYRIAGgdkZWZhdWx0IgAqJGMwZDM1YWQyLThlYmUtNDE5Mi05Mzc1LTgw
+            M2QxYWNiYzAxZjIAOABCCAiUh8/ZBhAAWgYKAXQSAXRi8QEKMGt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbhK8
+            AXsiYXBpVmVyc2lvbiI6ImNvb3JkaW5hdGlvbi5rOHMuaW8vdjEiLCJraW5kIjoiTGVhc2UiLCJtZXRhZGF0YSI6eyJhbm5vdGF0aW9ucyI6e30sImxh
+            YmVscyI6eyJ0IjoidCJ9LCJuYW1lIjoiYSIsIm5hbWVzcGFjZSI6ImRlZmF1bHQifSwic3BlYyI6eyJyZW5ld1RpbWUiOiIyOTk5LTAxLTAyVDAzOjA0
+            OjA1LjAwMDA2MFoifX0KigHxAQoZa3ViZWN0bC1jbGllbnQtc2lkZS1hcHBseRIGVXBkYXRlGhZjb29yZGluYXRpb24uazhzLmlvL3YxIggIlIfP2QYQ
+            ADIIRmllbGRzVjE6nQEKmgF7ImY6bWV0YWRhdGEiOnsiZjphbm5vdGF0aW9ucyI6eyIuIjp7fSwiZjprdWJlY3RsLmt1YmVybmV0ZXMuaW8vbGFzdC1h
+            cHBsaWVkLWNvbmZpZ3VyYXRpb24iOnt9fSwiZjpsYWJlbHMiOnsiLiI6e30sImY6dCI6e319fSwiZjpzcGVjIjp7ImY6cmVuZXdUaW1lIjp7fX19QgAS
+            DCIKCKWq/Pt4EODUAxoAIgA=
+            """
+        case .claim:
+            """
+            azhzAAobCgJ2MRIVUGVyc2lzdGVudFZvbHVtZUNsYWltEuUDCq0DCgNhLXESABoHZGVmYXVsdCIAKiRhNTliMzk5Ny0yNmU3LTQ2MTEtYjdkNS0yOGUy
+            MTg2NDM0YzIyADgAQggIlIfP2QYQAGo2CgNQb2QaAWEiJDAwYjAyNGFlLWVjNGMtNDhmYi05NzM2LTFlZDkyZjcwOTZjNCoCdjEwATgBchxrdWJlcm5l
+            dGVzLmlvL3B2Yy1wcm90ZWN0aW9uigGNAgoXa3ViZS1jb250cm9sbGVyLW1hbmFnZXISBlVwZGF0ZRoCdjEiCAiUh8/ZBhAAMghGaWVsZHNWMTrPAQrM
+            AXsiZjptZXRhZGF0YSI6eyJmOm93bmVyUmVmZXJlbmNlcyI6eyIuIjp7fSwiazp7XCJ1aWRcIjpcIjAwYjAyNGFlLWVjNGMtNDhmYi05NzM2LTFlZDky
+            ZjcwOTZjNFwifSI6e319fSwiZjpzcGVjIjp7ImY6YWNjZXNzTW9kZXMiOnt9LCJmOnJlc291cmNlcyI6eyJmOnJlcXVlc3RzIjp7Ii4iOnt9LCJmOnN0
+            b3JhZ2UiOnt9fX0sImY6dm9sdW1lTW9kZSI6e319fUIAEi8KDVJlYWRXcml0ZU9uY2USEBIOCgdzdG9yYWdlEgMKATEaADIKRmlsZXN5c3RlbRoCCgAa
+            ACIA
+            """
+        case .deviceClass:
+            """
+            azhzAAomChdyZXNvdXJjZS5rOHMuaW8vdjFiZXRhMhILRGV2aWNlQ2xhc3MS0AQKrQQKAWESABoAIgAqJGU5ZmQ2YWViLTkzMzktNGZkOS05ZmRiLWFk
+            YmIxNWViYTRjMzIAOAFCCAiUh8/ZBhAAWgYKAXQSAXRi9wEKMGt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0LWFwcGxpZWQtY29uZmlndXJhdGlvbhLC
+            AXsiYXBpVmVyc2lvbiI6InJlc291cmNlLms4cy5pby92MSIsImtpbmQiOiJEZXZpY2VDbGFzcyIsIm1ldGFkYXRhIjp7ImFubm90YXRpb25zIjp7fSwi
+            bGFiZWxzIjp7InQiOiJ0In0sIm5hbWUiOiJhIn0sInNwZWMiOnsiY29uZmlnIjpbeyJvcGFxdWUiOnsiZHJpdmVyIjoiZC5leGFtcGxlIiwicGFyYW1l
+            dGVycyI6eyJ6IjoxLjV9fX1dfX0KigHqAQoZa3ViZWN0bC1jbGllbnQtc2lkZS1hcHBseRIGVXBkYXRlGhJyZXNvdXJjZS5rOHMuaW8vdjEiCAiUh8/Z
+            BhAAMghGaWVsZHNWMTqaAQqXAXsiZjptZXRhZGF0YSI6eyJmOmFubm90YXRpb25zIjp7Ii4iOnt9LCJmOmt1YmVjdGwua3ViZXJuZXRlcy5pby9sYXN0
+            LWFwcGxpZWQtY29uZmlndXJhdGlvbiI6e319LCJmOmxhYmVscyI6eyIuIjp7fSwiZjp0Ijp7fX19LCJmOnNwZWMiOnsiZjpjb25maWciOnt9fX1CABIe
+            EhwKGgoYCglkLmV4YW1wbGUSCwoJeyJ6IjoxLjV9GgAiAA==
+            """
+        case .crd:
+            """
+            eyJraW5kIjoiQ3VzdG9tUmVzb3VyY2VEZWZpbml0aW9uIiwiYXBpVmVyc2lvbiI6ImFwaWV4dGVuc2lvbnMuazhzLmlvL3YxYmV0YTEiLCJtZXRhZGF0
+            YSI6eyJuYW1lIjoiYnMuZXhhbXBsZS5jb20iLCJ1aWQiOiJlMTRiOTg4ZS1mMDg3LTQ2ODEtYWMzNi1jZmRkMzlkN2U4YTUiLCJnZW5lcmF0aW9uIjox
+            LCJjcmVhdGlvblRpbWVzdGFtcCI6IjIwMjYtMTItMjlUMTQ6Mjk6NDNaIiwibGFiZWxzIjp7InQiOiJ0In0sIm1hbmFnZWRGaWVsZHMiOlt7Im1hbmFn
+            ZXIiOiJrdWJlLWFwaXNlcnZlciIsIm9wZXJhdGlvbiI6IlVwZGF0ZSIsImFwaVZlcnNpb24iOiJhcGlleHRlbnNpb25zLms4cy5pby92MSIsInRpbWUi
+            OiIyMDI2LTEyLTI5VDE0OjI5OjQzWiIsImZpZWxkc1R5cGUiOiJGaWVsZHNWMSIsImZpZWxkc1YxIjp7ImY6c3RhdHVzIjp7ImY6YWNjZXB0ZWROYW1l
+            cyI6eyJmOmtpbmQiOnt9LCJmOmxpc3RLaW5kIjp7fSwiZjpwbHVyYWwiOnt9LCJmOnNpbmd1bGFyIjp7fX0sImY6Y29uZGl0aW9ucyI6eyJrOntcInR5
+            cGVcIjpcIkVzdGFibGlzaGVkXCJ9Ijp7Ii4iOnt9LCJmOmxhc3RUcmFuc2l0aW9uVGltZSI6e30sImY6bWVzc2FnZSI6e30sImY6cmVhc29uIjp7fSwi
+            ZjpzdGF0dXMiOnt9LCJmOnR5cGUiOnt9fSwiazp7XCJ0eXBlXCI6XCJOYW1lc0FjY2VwdGVkXCJ9Ijp7Ii4iOnt9LCJmOmxhc3RUcmFuc2l0aW9uVGlt
+            ZSI6e30sImY6bWVzc2FnZSI6e30sImY6cmVhc29uIjp7fSwiZjpzdGF0dXMiOnt9LCJmOnR5cGUiOnt9fX19fSwic3VicmVzb3VyY2UiOiJzdGF0dXMi
+            fSx7Im1hbmFnZXIiOiJrdWJlY3RsLWNyZWF0ZSIsIm9wZXJhdGlvbiI6IlVwZGF0ZSIsImFwaVZlcnNpb24iOiJhcGlleHRlbnNpb25zLms4cy5pby92
+            MSIsInRpbWUiOiIyMDI2LTEyLTI5VDE0OjI5OjQzWiIsImZpZWxkc1R5cGUiOiJGaWVsZHNWMSIsImZpZWxkc1YxIjp7ImY6bWV0YWRhdGEiOnsiZjps
+            YWJlbHMiOnsiLiI6e30sImY6dCI6e319fSwiZjpzcGVjIjp7ImY6Y29udmVyc2lvbiI6eyIuIjp7fSwiZjpzdHJhdGVneSI6e30sImY6d2ViaG9vayI6
+            eyIuIjp7fSwiZjpjbGllbnRDb25maWciOnsiLiI6e30sImY6c2VydmljZSI6eyIuIjp7fSwiZjpuYW1lIjp7fSwiZjpuYW1lc3BhY2UiOnt9LCJmOnBv
+            cnQiOnt9fX0sImY6Y29udmVyc2lvblJldmlld1ZlcnNpb25zIjp7fX19LCJmOmdyb3VwIjp7fSwiZjpuYW1lcyI6eyJmOmtpbmQiOnt9LCJmOmxpc3RL
+            aW5kIjp7fSwiZjpwbHVyYWwiOnt9LCJmOnNpbmd1bGFyIjp7fX0sImY6c2NvcGUiOnt9LCJmOnZlcnNpb25zIjp7fX19fV19LCJzcGVjIjp7Imdyb3Vw
+            IjoiZXhhbXBsZS5jb20iLCJ2ZXJzaW9uIjoidjEiLCJuYW1lcyI6eyJwbHVyYWwiOiJicyIsInNpbmd1bGFyIjoia2JzIiwia2luZCI6IkticyIsImxp
+            c3RLaW5kIjoiS2JzTGlzdCJ9LCJzY29wZSI6IkNsdXN0ZXIiLCJ2YWxpZGF0aW9uIjp7Im9wZW5BUElWM1NjaGVtYSI6eyJ0eXBlIjoib2JqZWN0Iiwi
+            cHJvcGVydGllcyI6eyJhIjp7InR5cGUiOiJzdHJpbmcifSwiYiI6eyJ0eXBlIjoibnVtYmVyIiwibWF4aW11bSI6MS41fX19fSwic3VicmVzb3VyY2Vz
+            Ijp7InN0YXR1cyI6e319LCJ2ZXJzaW9ucyI6W3sibmFtZSI6InYxIiwic2VydmVkIjp0cnVlLCJzdG9yYWdlIjp0cnVlfSx7Im5hbWUiOiJ2MiIsInNl
+            cnZlZCI6ZmFsc2UsInN0b3JhZ2UiOmZhbHNlfV0sImFkZGl0aW9uYWxQcmludGVyQ29sdW1ucyI6W3sibmFtZSI6IkEiLCJ0eXBlIjoic3RyaW5nIiwi
+            SlNPTlBhdGgiOiIuYSJ9XSwic2VsZWN0YWJsZUZpZWxkcyI6W3sianNvblBhdGgiOiIuYSJ9XSwiY29udmVyc2lvbiI6eyJzdHJhdGVneSI6IldlYmhv
+            b2siLCJ3ZWJob29rQ2xpZW50Q29uZmlnIjp7InNlcnZpY2UiOnsibmFtZXNwYWNlIjoiYSIsIm5hbWUiOiJub25lIiwicG9ydCI6NDQzfX0sImNvbnZl
+            cnNpb25SZXZpZXdWZXJzaW9ucyI6WyJ2MSJdfSwicHJlc2VydmVVbmtub3duRmllbGRzIjpmYWxzZX0sInN0YXR1cyI6eyJjb25kaXRpb25zIjpbeyJ0
+            eXBlIjoiTmFtZXNBY2NlcHRlZCIsInN0YXR1cyI6IlRydWUiLCJsYXN0VHJhbnNpdGlvblRpbWUiOiIyMDI2LTEyLTI5VDE0OjI5OjQzWiIsInJlYXNv
+            biI6Ik5vQ29uZmxpY3RzIiwibWVzc2FnZSI6Im5vIGNvbmZsaWN0cyBmb3VuZCJ9LHsidHlwZSI6IkVzdGFibGlzaGVkIiwic3RhdHVzIjoiVHJ1ZSIs
+            Imxhc3RUcmFuc2l0aW9uVGltZSI6IjIwMjYtMTItMjlUMTQ6Mjk6NDNaIiwicmVhc29uIjoiSW5pdGlhbE5hbWVzQWNjZXB0ZWQiLCJtZXNzYWdlIjoi
+            dGhlIGluaXRpYWwgbmFtZXMgaGF2ZSBiZWVuIGFjY2VwdGVkIn1dLCJhY2NlcHRlZE5hbWVzIjp7InBsdXJhbCI6ImJzIiwic2luZ3VsYXIiOiJrYnMi
+            LCJraW5kIjoiS2JzIiwibGlzdEtpbmQiOiJLYnNMaXN0In0sInN0b3JlZFZlcnNpb25zIjpbInYxIl19fQo=
+            """
+        case .json:
+            """
+            eyJhcGlWZXJzaW9uIjoiZXhhbXBsZS5jb20vdjEiLCJraW5kIjoiWm9uZSIsIm1ldGFkYXRhIjp7ImNyZWF0aW9uVGltZXN0YW1wIjoiMjAyNi0xMi0y
+            OVQxNDoyOTo0NFoiLCJkZWxldGlvbkdyYWNlUGVyaW9kU2Vjb25kcyI6MCwiZGVsZXRpb25UaW1lc3RhbXAiOiIyMDI2LTEyLTI5VDE0OjI5OjQ0WiIs
+            ImZpbmFsaXplcnMiOlsiYS5iL2MiXSwiZ2VuZXJhdGlvbiI6MiwibWFuYWdlZEZpZWxkcyI6W3siYXBpVmVyc2lvbiI6ImV4YW1wbGUuY29tL3YxIiwi
+            ZmllbGRzVHlwZSI6IkZpZWxkc1YxIiwiZmllbGRzVjEiOnsiZjptZXRhZGF0YSI6eyJmOmZpbmFsaXplcnMiOnsiLiI6e30sInY6XCJhLmIvY1wiIjp7
+            fX0sImY6b3duZXJSZWZlcmVuY2VzIjp7Ii4iOnt9LCJrOntcInVpZFwiOlwiZjIyN2Y0MTgtYTAxNi00OTZlLWFiNzctN2FjNmUxNDkwNWQ2XCJ9Ijp7
+            fX19LCJmOnNwZWMiOnt9fSwibWFuYWdlciI6Imt1YmVjdGwtY3JlYXRlIiwib3BlcmF0aW9uIjoiVXBkYXRlIiwidGltZSI6IjIwMjYtMTItMjlUMTQ6
+            Mjk6NDRaIn1dLCJuYW1lIjoianNvbiIsIm5hbWVzcGFjZSI6ImRlZmF1bHQiLCJvd25lclJlZmVyZW5jZXMiOlt7ImFwaVZlcnNpb24iOiJ2MSIsImtp
+            bmQiOiJOYW1lc3BhY2UiLCJuYW1lIjoiZGVmYXVsdCIsInVpZCI6ImYyMjdmNDE4LWEwMTYtNDk2ZS1hYjc3LTdhYzZlMTQ5MDVkNiJ9XSwidWlkIjoi
+            ZDA0YmQ1NDItYmNkYi00ZDk4LWIzMzAtYWNmMzc3ZGExNmZjIn0sInNwZWMiOlsxLjUsMC4xLDEwMDAwMC41LDFlKzMwLC0zMDAsOTAwNzE5OTI1NDc0
+            MDk5MyxudWxsLHRydWUsIsOpXHUwMDNjXCJ9Iix7fV19Cg==
+            """
+        case .cbor:
+            """
+            2dn3pERraW5kRFpvbmVEc3BlY4r5PgD7P7mZmZmZmZr6R8NQQPtGKT5ZOaCM6jkBKxsAIAAAAAAAAfb1RcOpPCJ9oEhtZXRhZGF0YapDdWlkWCQwYjU0
+            NWE5YS1hZDc5LTQwOWYtYTQwMC1iNGMwNDk2OTlhZDlEbmFtZURjYm9ySW5hbWVzcGFjZUdkZWZhdWx0SmZpbmFsaXplcnOBRWEuYi9jSmdlbmVyYXRp
+            b24CTW1hbmFnZWRGaWVsZHOBpkR0aW1lVDIwMjYtMTItMjlUMTQ6Mjk6NTBaR21hbmFnZXJOa3ViZWN0bC1jcmVhdGVIZmllbGRzVjGiRmY6c3BlY6BK
+            ZjptZXRhZGF0YaJMZjpmaW5hbGl6ZXJzokEuoEl2OiJhLmIvYyKgUWY6b3duZXJSZWZlcmVuY2VzokEuoFgwazp7InVpZCI6ImYyMjdmNDE4LWEwMTYt
+            NDk2ZS1hYjc3LTdhYzZlMTQ5MDVkNiJ9oElvcGVyYXRpb25GVXBkYXRlSmFwaVZlcnNpb25OZXhhbXBsZS5jb20vdjFKZmllbGRzVHlwZUhGaWVsZHNW
+            MU9vd25lclJlZmVyZW5jZXOBpEN1aWRYJGYyMjdmNDE4LWEwMTYtNDk2ZS1hYjc3LTdhYzZlMTQ5MDVkNkRraW5kSU5hbWVzcGFjZURuYW1lR2RlZmF1
+            bHRKYXBpVmVyc2lvbkJ2MVFjcmVhdGlvblRpbWVzdGFtcFQyMDI2LTEyLTI5VDE0OjI5OjUwWlFkZWxldGlvblRpbWVzdGFtcFQyMDI2LTEyLTI5VDE0
+            OjI5OjUxWlgaZGVsZXRpb25HcmFjZVBlcmlvZFNlY29uZHMASmFwaVZlcnNpb25OZXhhbXBsZS5jb20vdjE=
+            """
+        }
+    }
+}
