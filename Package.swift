@@ -44,7 +44,10 @@ let sources: KeyValuePairs<String, [Module]> = [
             "BackupClients",
             "Backups Certificates HTTPClients HelperPrograms Platform S3 WALArchive AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix",
             "NIOSSL"),
-        Module("Recovery", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
+        Module(
+            "Recovery",
+            "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
+        Module("ObjectRecovery", "Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery YAML"),
     ],
     "Controller": [
         Module("Resources", "Codecs Domain Platform YAML"),
@@ -55,8 +58,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire Planning Platform Recovery Resources",
-            "Runtimes WALArchive Logging"),
+            "Backups ClusterState Codecs ControllerRuntime Digests Domain EtcdAPI EtcdWire KubernetesStorage ObjectRecovery",
+            "Planning Platform Recovery Resources Runtimes WALArchive Logging"),
         Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
         Module(
             "DisasterRecovery",
@@ -64,8 +67,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Runtimes"),
         Module(
             "APIServer",
-            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire HTTPServer Operator Planning Platform",
-            "Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
+            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire HTTPServer ObjectRecovery Operator Planning",
+            "Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
     ],
     "Runtimes": [
         Module("Runtimes", "Backups CPlatform Domain MemberCore Platform"),
@@ -96,7 +99,7 @@ let sources: KeyValuePairs<String, [Module]> = [
     "CLI": [
         Module("Pages", "CPages"),
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
-        Module("Rendering", "Backups Domain Drills EtcdWire Platform Recovery Resources YAML ArgumentParser"),
+        Module("Rendering", "Backups Domain Drills EtcdWire ObjectRecovery Platform Recovery Resources YAML ArgumentParser"),
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
         Module(
             "ControllerService",
@@ -106,8 +109,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "Commands",
             "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControllerRuntime",
-            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator Member",
-            "MemberCore Operator PKI Pages Planning Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML",
+            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator",
+            "KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages Planning Platform Recovery Rendering",
+            "Resources Runtimes Simulation WALArchive YAML",
             "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
@@ -173,8 +177,8 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "OperatorTests",
             "Backups CSQLite ClusterState Codecs ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire",
-            "FakeBackupStore Operator Planning Platform Recovery Resources Runtimes TestSupport WALArchive WriteAheadLog",
-            "Logging"),
+            "FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources Runtimes",
+            "TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [

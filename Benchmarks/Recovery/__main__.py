@@ -72,6 +72,8 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows[f"{name} restore, approval to first write, s"] = result.first_write_seconds
         rows[f"{name} restore, heap of any command, MB"] = max(cost.heap for cost in result.readers) / MB
         rows[f"{name} restore, scratch space above 256 MB / snapshot"] = scratch / result.snapshot_bytes
+        for title, cost in [("an object's history", result.history), ("an undelete preview", result.undelete)]:
+            rows[f"{name}, {title} / restore, CPU"] = cost.cpu_seconds / result.from_bucket.cpu_seconds
     if small := sizes.get("small"):
         rows["Bytes uploaded / written, at 1,000 writes a second"] = small.archiver.traffic.uploaded / small.written_bytes
     if small and aged:

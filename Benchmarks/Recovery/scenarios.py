@@ -9,10 +9,12 @@ import time
 from aging import AgedStore, rfc3339
 from environment import CLUSTER, LATENCY, STORE_URI, BenchmarkError, Environment, wait_for
 from meter import MB, Cost
+from writer import stored_object
 
 # Seconds of writes for which the archiver is measured.
 LOAD_SECONDS = 30
 DAYS = 7
+DELETED_KEY = "/registry/namespaces/n0"
 
 
 @dataclasses.dataclass
@@ -32,6 +34,8 @@ class RestoreResults:
     from_bucket: Cost
     preview: Cost
     first_write_seconds: float
+    history: Cost
+    undelete: Cost
     # Every command that reads the store, including those above.
     readers: list[Cost]
 
@@ -129,15 +133,16 @@ def wait_until_idle(environment: Environment) -> None:
 def restores(environment: Environment, scale: float) -> RestoreResults:
     """At a scale of 1, the snapshot has 100 MB, and 50,000 entries follow it."""
     keys, entries = int(12_000 * scale), int(50_000 * scale)
-    deleted = base64.b64encode(b"/config/a").decode()
+    deleted = base64.b64encode(DELETED_KEY.encode()).decode()
     environment.start()
     environment.apply()
     environment.write(range(keys))
-    environment.call("kv/put", key=deleted, value=deleted)
+    environment.call("kv/put", key=deleted, value=base64.b64encode(stored_object(b"Namespace", b"", b"n0")).decode())
     environment.apply(archive={})
     environment.lag()
     environment.measure_request("snapshot", "snapshot", CLUSTER, "--wait")
     snapshot_bytes = max(environment.store.glob("*.snapshot")).stat().st_size
+    start = rfc3339(time.time())
     generator = random.Random(4)
     with environment.measure_controller("archiving 4,000 writes a second"):
         for _ in range(10):
@@ -146,18 +151,24 @@ def restores(environment: Environment, scale: float) -> RestoreResults:
         environment.lag()
     target = rfc3339(time.time())
     environment.call("kv/deleterange", key=deleted)
+    environment.write([0])
+    environment.call("kv/compaction", revision=environment.revision())
     environment.lag()
     print(f"  The snapshot has {snapshot_bytes // MB:,} MB, and {entries:,} entries follow it.", flush=True)
 
     restore = ("restore-files", "--data-dir", "scratch/restored", "--from")
     from_directory = environment.measure_command("restore-files, directory", *restore, str(environment.store))
     from_bucket = environment.measure_command("restore-files, bucket", *restore, STORE_URI)
+    history = environment.measure_request("objects history", "objects", "history", "cm/p0000000", "-n", "n0", "--since", start)
+    undelete = environment.measure_request("preview objects undelete", "objects", "undelete", "ns/n0", expected=3)
     readers = [
+        history,
+        undelete,
         from_directory,
         from_bucket,
         environment.measure_command("verify", "verify", STORE_URI),
         environment.measure_command("rehearse", "rehearse", STORE_URI),
-        environment.measure_request("preview --before-delete", "restore", CLUSTER, "--before-delete", "/config/a", expected=3),
+        environment.measure_request("preview --before-delete", "restore", CLUSTER, "--before-delete", DELETED_KEY, expected=3),
     ]
     preview = environment.measure_request("preview --to-time", "restore", CLUSTER, "--to-time", target, expected=3)
     approval, first_write = approve(environment, "--to-time", target)
@@ -167,13 +178,15 @@ def restores(environment: Environment, scale: float) -> RestoreResults:
     wait_until_idle(environment)
     archiver, written = measure_archiver(environment, keys=1000)
     readers += [preview, approval]
-    return RestoreResults(snapshot_bytes, archiver, written, from_directory, from_bucket, preview, first_write, readers)
+    return RestoreResults(
+        snapshot_bytes, archiver, written, from_directory, from_bucket, preview, first_write, history, undelete, readers
+    )
 
 
 def approve(environment: Environment, *target: str) -> tuple[Cost, float]:
     """Approves the plan that was shown, and returns its cost and the seconds until the new cluster accepts a write."""
     old_cluster = environment.call("maintenance/status")["header"]["cluster_id"]
-    key = base64.b64encode(b"/registry/pods/p0000000").decode()
+    key = base64.b64encode(b"/registry/configmaps/n0/p0000000").decode()
 
     def is_restored() -> bool:
         environment.endpoint = environment.cluster()["status"]["members"][0]["endpoint"]

@@ -77,6 +77,13 @@ class Connection:
         self.socket.close()
 
 
+def stored_object(kind: bytes, namespace: bytes, name: bytes, body: bytes = b"") -> bytes:
+    """A core Kubernetes object in the protobuf storage format. Its UID is its name."""
+    metadata = bytes_field(1, name) + bytes_field(3, namespace) + bytes_field(5, name)
+    type_meta = bytes_field(1, b"v1") + bytes_field(2, kind)
+    return b"k8s\0" + bytes_field(1, type_meta) + bytes_field(2, bytes_field(1, metadata) + body)
+
+
 def write(endpoint: str, keys: Iterable[int], rate: float, sizes: tuple[int, int]) -> int:
     """Writes each numbered key, at most `rate` a second, and returns the bytes of the keys and values.
 
@@ -86,7 +93,10 @@ def write(endpoint: str, keys: Iterable[int], rate: float, sizes: tuple[int, int
     began, written = time.monotonic(), 0
     for count, number in enumerate(keys):
         start = generator.randrange(len(NOISE) - sizes[1])
-        key, value = b"/registry/pods/p%07d" % number, NOISE[start : start + generator.randint(*sizes)]
+        namespace, name = b"n%d" % (number % 100), b"p%07d" % number
+        key = b"/registry/configmaps/%s/%s" % (namespace, name)
+        entry = bytes_field(1, b"data") + bytes_field(2, NOISE[start : start + generator.randint(*sizes)])
+        value = stored_object(b"ConfigMap", namespace, name, bytes_field(3, entry))
         if (delay := began + count / rate - time.monotonic()) > 0:
             time.sleep(delay)
         connection.send(transaction(key, value))

@@ -10,8 +10,8 @@ enum KubectlAliases {
 
     /// The commands whose `-o` and `-n` may have their value in the same word.
     private static let commandsWithOptions: Set = [
-        "backups", "certificates", "dashboard", "delete", "describe", "endpoints", "get", "logs", "pause", "plan", "report",
-        "restart", "restore", "resume", "scale", "snapshot", "wait",
+        "backups", "certificates", "dashboard", "delete", "describe", "endpoints", "get", "logs", "objects", "pause", "plan",
+        "report", "restart", "restore", "resume", "scale", "snapshot", "wait",
     ]
 
     /// Options that every command takes which speaks to a controller, and whether they have a value.

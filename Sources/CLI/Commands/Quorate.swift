@@ -40,6 +40,7 @@ struct Quorate: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
+            CommandGroup(name: "Kubernetes objects", subcommands: [ObjectsCommand.self]),
             CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self, InstallAgent.self]),
             CommandGroup(name: "Any running etcd cluster, without a controller", subcommands: [Diagnose.self]),
             CommandGroup(

@@ -17,15 +17,18 @@ struct API: Sendable {
     private let version: String
     private let joinCommand: (@Sendable () async throws -> String)?
     let planner: any PlanProvider
+    /// Nil where no cluster runs.
+    let objects: (any ObjectService)?
 
     init(
         store: any StoreClient, clock: any WallClock, metrics: MetricsRegistry, planner: any PlanProvider,
         authorities: any CertificateAuthorities = NoAuthorities(), undeleter: any KeyUndeleter = NoUndeleter(),
-        readiness: @escaping @Sendable () async -> [String],
+        objects: (any ObjectService)? = nil, readiness: @escaping @Sendable () async -> [String],
         version: String, joinCommand: (@Sendable () async throws -> String)? = nil, disk: any Disk = RealDisk(), logger: Logger
     ) {
         self.joinCommand = joinCommand
         self.planner = planner
+        self.objects = objects
         let listing = Listing(store: store, clock: clock, logger: logger)
         self.listing = listing
         self.clusters = ResourceRules(objects: ObjectReader(store), clock: clock)
@@ -123,6 +126,7 @@ struct API: Sendable {
             return try await self.plan(request, target, by: endpoint)
         }
         if rest[0] == EtcdCluster.plural, target.subresource == "backups" { return try await self.backups(request, target) }
+        if rest[0] == EtcdCluster.plural, target.subresource == "objects" { return try await self.objects(request, target) }
         if rest[0] == EtcdCluster.plural, target.subresource == "log" {
             return try await self.logs.respond(to: request, target)
         }

@@ -1,3 +1,4 @@
+internal import ObjectRecovery
 internal import Resources
 internal import YAML
 
@@ -11,6 +12,8 @@ enum APIResponse: Sendable {
     case watch(WatchStream)
     /// The same, until what is told has ended.
     case news(AsyncStream<[UndeleteEvent]>)
+    /// Lines of JSON, until the request is done.
+    case objects(AsyncStream<ObjectEvent>)
     /// Lines of text.
     case log(MemberLogStream)
 }

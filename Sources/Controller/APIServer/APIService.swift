@@ -1,13 +1,13 @@
-public import Certificates
-public import ControllerRuntime
-public import EtcdAPI
+package import Certificates
+package import ControllerRuntime
+package import EtcdAPI
 internal import Glibc
 internal import HTTPServer
-public import Logging
+package import Logging
 internal import NIOCore
 internal import NIOPosix
-public import Operator
-public import Platform
+package import Operator
+package import Platform
 public import ServiceLifecycle
 
 /// Serves the controller's HTTP API, which follows Kubernetes' conventions, with metrics and health endpoints.
@@ -34,17 +34,18 @@ public struct APIService: Service {
     ///   - joinCommand: Makes the command with which another machine joins; nil where none can.
     ///   - disk: Has the members' logs.
     ///   - onRunning: Called with the address once the server accepts connections; port 0 is replaced by the chosen one.
-    public init(
+    package init(
         store: any StoreClient, clock: any WallClock = SystemClock(), metrics: MetricsRegistry, planner: any PlanProvider,
         authorities: any CertificateAuthorities = NoAuthorities(), undeleter: any KeyUndeleter = NoUndeleter(),
-        readiness: @escaping @Sendable () async -> [String],
+        objects: (any ObjectService)? = nil, readiness: @escaping @Sendable () async -> [String],
         listen: ListenAddress, security: ServerSecurity? = nil, key: String? = nil, version: String = "0",
         joinCommand: (@Sendable () async throws -> String)? = nil, disk: any Disk = RealDisk(), logger: Logger,
         onRunning: @escaping @Sendable (ListenAddress) -> Void = { _ in }
     ) {
         let api = API(
             store: store, clock: clock, metrics: metrics, planner: planner, authorities: authorities,
-            undeleter: undeleter, readiness: readiness, version: version, joinCommand: joinCommand, disk: disk,
+            undeleter: undeleter, objects: objects, readiness: readiness, version: version, joinCommand: joinCommand,
+            disk: disk,
             logger: logger)
         self.responder = Responder(api: api, listen: listen, key: key)
         self.listen = listen

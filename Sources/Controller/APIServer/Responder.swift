@@ -1,5 +1,6 @@
 internal import HTTPServer
 internal import NIOHTTP1
+internal import ObjectRecovery
 internal import Resources
 internal import Synchronization
 internal import YAML
@@ -117,6 +118,10 @@ final class Responder: Sendable {
             var headers = Self.headers("text/plain; charset=utf-8")
             for warning in stream.warnings { headers.add(name: "warning", value: "299 - \(quoted(warning))") }
             return self.lasting(headers) { writer in try await stream.run { try await writer.write($0) } }
+        case .objects(let stream):
+            return HTTP1Response(.ok, headers: Self.headers("application/json")) { writer in
+                for await event in stream { try await writer.write(ObjectJSON.encode(event) + [UInt8(ascii: "\n")]) }
+            }
         case .news(let stream):
             return HTTP1Response(.ok, headers: Self.headers("application/json")) { writer in
                 for await news in stream {

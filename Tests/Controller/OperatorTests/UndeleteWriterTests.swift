@@ -71,6 +71,10 @@ struct UndeleteWriterTests {
         #expect(UndeleteWriter.batches([]).isEmpty)
         #expect(UndeleteWriter.batches(Array(repeating: (8, 0), count: 300)) == [0..<128, 128..<256, 256..<300])
         #expect(UndeleteWriter.batches([(8, 10), (8, 3 << 19), (8, 10), (8, 10)]) == [0..<1, 1..<2, 2..<4])
+        let families = Array(0..<100) + Array(repeating: 100, count: 50) + Array(repeating: 101, count: 150)
+        #expect(
+            UndeleteWriter.batches(Array(repeating: (8, 0), count: 300), families: families)
+                == [0..<100, 100..<150, 150..<278, 278..<300])
         let many = UndeleteWriter.batches((0..<100_000).map { (20, $0 % 50_000) })
         #expect(many.first?.lowerBound == 0 && many.last?.upperBound == 100_000)
         #expect(zip(many, many.dropFirst()).allSatisfy { $0.upperBound == $1.lowerBound })

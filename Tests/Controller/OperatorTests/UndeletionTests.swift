@@ -159,12 +159,11 @@ struct UndeletionTests {
                 disk: history.disk)
         }
         #expect(never?.code == .unreachable)
-        var late = Self.question(.revision(6))
-        late.deletedUntil = 7
-        let unknown = #expect(throws: RecoveryError.self) {
-            try Undeletion.fromBackups(late, of: now, sources: ["/m"], scratch: "/late", disk: history.disk)
-        }
-        #expect(unknown?.what.contains("8") == true)
+        // The WAL tells which keys still existed at a compacted revision.
+        var limited = Self.question(.revision(4))
+        limited.deletedUntil = 5
+        let early = try Undeletion.fromBackups(limited, of: now, sources: ["/m"], scratch: "/late", disk: history.disk)
+        #expect(Self.names(early.missing) == ["/o/2"] && Self.names(early.deletedLater) == ["/o/3"])
     }
 
     @Test("Any moment of any history: exactly what is missing, whatever its bytes are")

@@ -19,7 +19,9 @@ enum Architecture {
     ]
 
     /// The modules that may import FoundationEssentials.
-    static let usesFoundation: Set<String> = ["Agents", "Certificates", "Codecs", "KubernetesOperator", "Operator", "Runtimes"]
+    static let usesFoundation: Set<String> = [
+        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Operator", "Runtimes",
+    ]
 
     /// Modules that come with the toolchain.
     static let toolchain: Set<String> = ["Swift", "Synchronization", "Glibc", "FoundationEssentials", "Dispatch"]

@@ -4,7 +4,7 @@ internal import YAML
 extension FuzzTarget {
     /// Reads the bytes as a key and as a value, and uses the object in every way.
     package static func decodeKubernetes(_ bytes: [UInt8]) {
-        if let key = ObjectKey(bytes) { precondition(key.bytes == bytes) }
+        if let key = StorageKey(bytes) { precondition(key.bytes == bytes) }
         _ = ObjectMetadata(bytes)
         guard let object = try? DecodedObject(bytes, revision: 1) else { return }
         let cleaned = object.cleanedForApply()

@@ -1,8 +1,8 @@
-internal import YAML
+package import YAML
 
 extension Limits {
     /// Far above etcd's default request limit of 1.5 MiB, and the depth of the largest CRDs.
-    static let storedObject = {
+    package static let storedObject = {
         var limits = Limits()
         limits.size = 16 << 20
         limits.depth = 128

@@ -7,7 +7,7 @@ package struct APIResource: Sendable, Hashable, CustomStringConvertible {
     package var path: String
     /// Nil unless the resource is built in.
     package var kind: String?
-    /// Nil unless the resource is built in.
+    /// Nil for a custom resource whose CRD was not read.
     package var isNamespaced: Bool?
 
     /// A custom resource.

@@ -19,6 +19,8 @@ struct CatalogRestore {
     private var searchWarning: String?
     /// The external timeline in which that search found the deletion. Another may have a different revision of the same number.
     private var timelineOfDeletion: String?
+    /// Chooses among the catalog's paths, and orders them.
+    private var select: ([RecoveryPath]) -> [RecoveryPath] = { $0 }
 
     /// Nil if the request has no backups, and none of its sources is a backup store.
     init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
@@ -84,6 +86,40 @@ struct CatalogRestore {
         }
         let deleted = try self.attempt(self.request.target, deletedAt: nil, findDeletion)
         return try self.attempt(.revision(deleted - 1), deletedAt: deleted, work)
+    }
+
+    /// Runs work on the path from each snapshot to the next, for those that overlap a period.
+    /// - Returns: The gaps at the ends of those paths, and what could not be read: a sentence each.
+    mutating func forEachPath(
+        from start: Timestamp?, to end: Timestamp?, newestFirst: Bool, shouldContinue: Work<Bool>
+    ) throws(RecoveryError) -> [String] {
+        let target = self.request.target
+        guard self.request.sources.isEmpty else {
+            throw RecoveryError(.refused, "", "give either a backup store or a member's files, not both")
+        }
+        if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        var visited: Set<String> = []
+        var gaps: [String] = []
+        while true {
+            self.timelineOfDeletion = nil
+            self.select = { [visited] all in
+                let paths = all.filter { path in end.map { path.starts(by: $0) } ?? true }
+                let count = start.flatMap { start in paths.firstIndex { $0.starts(by: start) } }.map { $0 + 1 } ?? paths.count
+                let rest = paths.prefix(count).filter { !visited.contains($0.base) }
+                return Array(newestFirst ? rest.prefix(1) : rest.suffix(1))
+            }
+            guard !self.paths(to: target).isEmpty else {
+                if let unreadable = self.reader.unreadableSnapshot { gaps.append("\(unreadable)") }
+                return visited.isEmpty ? ["no backup covers this period"] : gaps
+            }
+            let isWanted = try self.attempt(target, deletedAt: nil, shouldContinue)
+            // The attempt has verified files, so this may be another path than before it.
+            self.timelineOfDeletion = nil
+            guard let path = self.paths(to: target).first else { return gaps }
+            visited.insert(path.base)
+            if let gap = path.gap, !path.segments.isEmpty || gap.cause != .notArchived { gaps.append(gap.message) }
+            guard isWanted else { return gaps }
+        }
     }
 
     /// Tries the paths to a target in their order.
@@ -161,7 +197,7 @@ struct CatalogRestore {
 
     private func paths(to target: RestoreTarget) -> [RecoveryPath] {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
-        var paths = catalog.paths(to: target, preferring: self.timelineOfDeletion ?? current)
+        var paths = self.select(catalog.paths(to: target, preferring: self.timelineOfDeletion ?? current))
         if target == .latest, !self.source.replaysArchive {
             let newest = catalog[current]?.snapshots.last ?? catalog.usableSnapshots.last
             paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
@@ -273,6 +309,13 @@ struct CatalogRestore {
             : "the recovery window is \(windows.joined(separator: ", and "))"
         return RecoveryError(.unreachable, "", "no backup can restore \(target); \(offered)")
     }
+}
+
+extension RecoveryPath {
+    /// Identifies the path while verification changes what is known of its segments.
+    fileprivate var base: String { self.snapshot?.uri ?? self.clusterID }
+
+    fileprivate func starts(by time: Timestamp) -> Bool { self.snapshotTime.map { $0 <= time } ?? true }
 }
 
 /// The backups that the catalog chose for a request.

@@ -1,5 +1,6 @@
 internal import Domain
 internal import EtcdWire
+internal import KubernetesStorage
 public import Platform
 public import YAML
 
@@ -129,7 +130,8 @@ public struct Diff: Sendable {
             let fate = self.fate(of: change)
             if extent.takes(fate) { taken.append(change) } else { notes.leftOut[fate, default: 0] += 1 }
         }
-        let puts = taken.filter { $0.from != nil }
+        let unordered = taken.filter { $0.from != nil }
+        let puts = try self.families(unordered.compactMap(\.from)).joined().map { unordered[$0] }
         try self.old.values(puts.compactMap(\.from?.row)) { place, value in
             let change = puts[place]
             var put: Mapping = ["key": Self.base64(change.key), "value": Self.base64(value.value)]
@@ -146,6 +148,21 @@ public struct Diff: Sendable {
             body(Self.transaction(change, ["requestDeleteRange": .mapping(["key": Self.base64(change.key)])]))
         }
         return notes
+    }
+
+    /// The order in which to write keys of the earlier state, as their positions. Kubernetes objects are grouped as in
+    /// ``ObjectGraph/families(of:)``, after all other keys.
+    func families(_ states: [KeyState]) throws(RecoveryError) -> [[Int]] {
+        var others: [[Int]] = []
+        var objects: [(position: Int, object: ObjectSummary)] = []
+        try self.old.values(states.map(\.row)) { position, stored in
+            guard let object = ObjectSummary(guessingFrom: stored.key, value: stored.value) else {
+                return others.append([position])
+            }
+            objects.append((position, object))
+        }
+        let families = ObjectGraph(objects.map(\.object)).families(of: Set(objects.indices))
+        return others + families.map { $0.map { objects[$0].position } }
     }
 
     /// The values that keys had in the earlier state.

@@ -1,5 +1,6 @@
 internal import Digests
 public import Domain
+internal import KubernetesStorage
 public import Platform
 
 /// The keys of a running cluster that were there at a moment and are missing now. They come back as they were; nothing that is
@@ -84,7 +85,14 @@ public struct Undeletion: Sendable {
             revision = wanted
         case .beforeDelete(let text):
             let key = KeyText.bytes(text)
-            guard let deleted = try now.keys(in: KeyRange(key: key), progress: progress).deleted[key] else { return nil }
+            let tracker = try PastState(file: now.file, revision: now.revision, disk: disk).trace(key).tracker
+            guard !tracker.isTerminating else {
+                throw RecoveryError(
+                    .refused, "",
+                    "\(KeyText.printable(key)) is a Kubernetes object that is still being deleted, and --prefix does not "
+                        + "overwrite keys. Use `quorate objects undelete`")
+            }
+            guard let deleted = tracker.revision else { return nil }
             revision = deleted - 1
             reasons = ["\(KeyText.printable(key)) was last deleted by revision \(deleted)"]
         }
@@ -105,36 +113,39 @@ public struct Undeletion: Sendable {
         var request = RestoreRequest(from: sources, to: scratch, target: question.target)
         request.backups = backups
         request.toleratesHiddenDeletions = true
+        // A key that existed at the limit and is missing now was deleted later, also if its tombstone is compacted.
+        var survivors: Set<[UInt8]> = []
+        if let until = question.deletedUntil, until < (try now.compactRevision()) {
+            var history = try KeyHistory(request, disk: disk, progress: progress)
+            survivors = Set(try history.state(at: .revision(until)).rows { question.keys.contains($0) }.keys)
+        }
         let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
         let old = OpenedPoint(file, revision: report.revision, disk: disk)
         let reasons =
             [report.meaning].compactMap(\.self) + (report.time?.sentences ?? [])
             + report.parts.map { "\($0.file): \($0.what)" } + report.omitted
-        return try Undeletion(question, from: old, to: now, reasons, progress: progress)
+        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
     }
 
+    /// - Parameter survivors: Keys that are known to have existed at ``Question/deletedUntil``.
     private init(
-        _ question: Question, from old: OpenedPoint, to now: OpenedPoint, _ reasons: [String], progress: ProgressReport?
+        _ question: Question, from old: OpenedPoint, to now: OpenedPoint, _ reasons: [String], survivors: Set<[UInt8]> = [],
+        progress: ProgressReport?
     ) throws(RecoveryError) {
         let compacted = try now.compactRevision()
         self.question = question
         self.compactRevision = compacted
-        if let until = question.deletedUntil, until < compacted {
-            throw RecoveryError(
-                .unreachable, "",
-                "deletions are known only from revision \(compacted) on, not from \(until): earlier history is compacted")
-        }
         let diff = try Diff(from: old, to: now, keys: question.keys, progress: progress)
         self.diff = diff
         self.revision = old.revision
         self.seenRevision = now.revision
         self.reasons = reasons
-        for change in diff.changes { self.add(change, question) }
+        for change in diff.changes { self.add(change, question, isSurvivor: survivors.contains(change.key)) }
         let gone = diff.deletedBefore.filter { $0 <= old.revision }
         self.deletedBefore = (gone.count, gone.max() ?? 0)
     }
 
-    private mutating func add(_ change: Diff.Change, _ question: Question) {
+    private mutating func add(_ change: Diff.Change, _ question: Question, isSurvivor: Bool) {
         guard let state = change.from else {
             self.new += 1
             return
@@ -152,7 +163,7 @@ public struct Undeletion: Sendable {
                 self.changed += 1
             }
         case .comesBack, .leaseEnded:
-            if let until = question.deletedUntil, let deleted = change.deletedAt, deleted > until {
+            if let until = question.deletedUntil, isSurvivor || change.deletedAt ?? self.revision + 1 > until {
                 self.deletedLater.append(key)
             } else if fate == .leaseEnded, !question.takesEndedLeases {
                 self.ended.append(key)
@@ -198,6 +209,11 @@ public struct Undeletion: Sendable {
         var hash = SHA256()
         for part in parts { hash.update(ClusterIdentity.bigEndian(UInt64(part.count)) + part) }
         return hexadecimal(hash.finalize().prefix(4).reduce(0) { $0 << 8 | UInt64($1) })
+    }
+
+    /// The missing keys in the order of writing. Those of one group should share a transaction.
+    package func families() throws(RecoveryError) -> [[Key]] {
+        try self.diff.families(self.missing.map(\.state)).map { $0.map { self.missing[$0] } }
     }
 
     /// Reads the values of some of the keys.

@@ -51,12 +51,13 @@ public enum Restore {
         guard var restore = try CatalogRestore(request, disk: disk, progress: progress) else {
             return try self.work(onFiles: request, disk, progress, body)
         }
+        var earliest: Int64 = 0
         return try restore.run { request, disk throws(RecoveryError) in
             try self.work(onFiles: request, disk, progress, body)
         } findDeletion: { request, disk throws(RecoveryError) in
             let (evidence, plan, writer) = try self.examine(request, disk, progress)
             defer { try? writer.abandon() }
-            return try self.deletion(evidence, plan, writer, disk, progress) ?? 0
+            return try self.deletion(evidence, plan, writer, disk, progress, notBefore: &earliest) ?? 0
         }
     }
 
@@ -85,8 +86,9 @@ public enum Restore {
         _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) -> RestoreWork {
         var (evidence, plan, writer) = try self.examine(request, disk, progress)
+        var earliest: Int64 = 0
         if case .beforeDelete(let text) = request.target,
-            let deleted = try self.deletion(evidence, plan, writer, disk, progress)
+            let deleted = try self.deletion(evidence, plan, writer, disk, progress, notBefore: &earliest)
         {
             plan.mean("\(KeyText.printable(KeyText.bytes(text))) was last deleted by revision \(deleted)")
             try plan.choose(.revision(deleted - 1), evidence)
@@ -95,7 +97,7 @@ public enum Restore {
         return RestoreWork(request: request, evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
     }
 
-    private static func examine(
+    static func examine(
         _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) -> (RestoreEvidence, RestorePlan, DataDirectoryWriter) {
         guard !request.sources.isEmpty || request.chosen != nil else {
@@ -111,12 +113,16 @@ public enum Restore {
     /// The revision that deleted the key of the target last; nil for any other target.
     private static func deletion(
         _ evidence: RestoreEvidence, _ plan: RestorePlan, _ writer: DataDirectoryWriter, _ disk: any Disk,
-        _ progress: ProgressReport?
+        _ progress: ProgressReport?, notBefore earliest: inout Int64
     ) throws(RecoveryError) -> Int64? {
         guard case .beforeDelete(let text) = plan.request.target else { return nil }
         if let known = plan.request.deletedAt { return known }
         try writer.begin()
         let search = DeletionSearch(evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
-        return try search.revision(of: KeyText.bytes(text))
+        let key = KeyText.bytes(text)
+        if let deletion = try search.lastDeletion(of: key, notBefore: &earliest) { return deletion.revision }
+        throw RecoveryError(
+            .unreachable, "",
+            "the sources' history has no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet")
     }
 }

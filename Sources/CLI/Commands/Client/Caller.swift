@@ -8,7 +8,8 @@ struct Caller: Sendable, Hashable {
 
     static let plain = Caller(words: ["quorate"])
 
-    private let start: String
+    /// The program and its options, quoted for a shell.
+    let start: String
 
     /// - Parameter words: The program, and options that each command takes.
     init(words: [String]) {
@@ -51,13 +52,15 @@ struct Caller: Sendable, Hashable {
 
 extension ServerOptions {
     /// Whether an operator in Kubernetes is asked.
-    var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
+    var meansOperator: Bool { self.connection.kubernetes || Caller.isPlugin && self.connection.server == nil }
 
     func caller(isPlugin: Bool = Caller.isPlugin) -> Caller {
-        guard self.kubernetes || isPlugin else { return self.namespace.map { Caller(words: ["quorate", "-n", $0]) } ?? .plain }
+        guard self.connection.kubernetes || isPlugin else {
+            return self.namespace.map { Caller(words: ["quorate", "-n", $0]) } ?? .plain
+        }
         var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
-        words += self.kubeconfig.words
-        if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
+        words += self.connection.kubeconfig.words
+        if let operatorNamespace = self.connection.operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
         if let namespace { words += ["-n", namespace] }
         return Caller(words: words)
     }

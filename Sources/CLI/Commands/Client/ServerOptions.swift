@@ -14,6 +14,58 @@ struct ServerOptions: ParsableArguments {
         completion: .names(.namespaces))
     var namespace: String?
 
+    @OptionGroup var connection: ConnectionOptions
+
+    func validate() throws {
+        try Self.validate(namespace: self.namespace)
+    }
+
+    static func validate(namespace: String?) throws {
+        guard let namespace, namespace.isEmpty || namespace.contains("/") else { return }
+        throw ValidationError("\(quoted(namespace)) is not a valid namespace; omit it for the default.")
+    }
+
+    /// - Parameter isPlugin: Whether kubectl has started this program: then the operator is meant, unless `--server` is given.
+    func address(isPlugin: Bool = Caller.isPlugin) throws(CommandError) -> ServerAddress {
+        if self.connection.kubernetes || isPlugin && self.connection.server == nil {
+            let place = OperatorLocation(
+                kubeconfig: self.connection.kubeconfig.choice,
+                namespace: self.connection.operatorNamespace ?? OperatorLocation.standardNamespace)
+            return ServerAddress(place, namespace: self.namespace)
+        }
+        func value(_ given: String?, _ variable: String) -> String? {
+            given ?? ProcessEnvironment.variable(variable).flatMap { $0.isEmpty ? nil : $0 }
+        }
+        let files = try TLSFiles.ofClient(
+            cacert: value(self.connection.cacert, "QUORATE_CACERT"), cert: value(self.connection.cert, "QUORATE_CERT"),
+            key: value(self.connection.key, "QUORATE_KEY"))
+        var address = try ServerAddress(
+            value(self.connection.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
+        address.namespace = self.namespace
+        return address
+    }
+
+    /// What leads to the same controller from another command line. ``Caller`` adds the namespace and the operator.
+    var words: [String] {
+        guard !self.connection.kubernetes, !Caller.isPlugin else { return [] }
+        let options = [
+            ("--server", self.connection.server), ("--cacert", self.connection.cacert), ("--cert", self.connection.cert),
+            ("--key", self.connection.key),
+        ]
+        return options.flatMap { name, value in value.map { [name, $0] } ?? [] }
+    }
+}
+
+extension ServerOptions {
+    init(_ connection: ConnectionOptions, namespace: String?) {
+        self.init()
+        self.connection = connection
+        self.namespace = namespace
+    }
+}
+
+/// How the controller is found.
+struct ConnectionOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
@@ -51,11 +103,7 @@ struct ServerOptions: ParsableArguments {
     var operatorNamespace: String?
 
     func validate() throws {
-        for namespace in [self.namespace, self.operatorNamespace].compactMap(\.self) {
-            guard !namespace.isEmpty, !namespace.contains("/") else {
-                throw ValidationError("\(quoted(namespace)) is not a valid namespace; omit it for the default.")
-            }
-        }
+        try ServerOptions.validate(namespace: self.operatorNamespace)
         guard !self.kubernetes || self.server == nil else {
             throw ValidationError("--kubernetes and --server cannot be combined.")
         }
@@ -63,33 +111,5 @@ struct ServerOptions: ParsableArguments {
         guard self.kubernetes || Caller.isPlugin || !isForKubernetes else {
             throw ValidationError("--kubeconfig, --context and --operator-namespace require --kubernetes.")
         }
-    }
-
-    /// - Parameter isPlugin: Whether kubectl has started this program: then the operator is meant, unless `--server` is given.
-    func address(isPlugin: Bool = Caller.isPlugin) throws(CommandError) -> ServerAddress {
-        if self.kubernetes || isPlugin && self.server == nil {
-            let place = OperatorLocation(
-                kubeconfig: self.kubeconfig.choice, namespace: self.operatorNamespace ?? OperatorLocation.standardNamespace)
-            return ServerAddress(place, namespace: self.namespace)
-        }
-        func value(_ given: String?, _ variable: String) -> String? {
-            given ?? ProcessEnvironment.variable(variable).flatMap { $0.isEmpty ? nil : $0 }
-        }
-        let files = try TLSFiles.ofClient(
-            cacert: value(self.cacert, "QUORATE_CACERT"), cert: value(self.cert, "QUORATE_CERT"),
-            key: value(self.key, "QUORATE_KEY"))
-        var address = try ServerAddress(value(self.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
-        address.namespace = self.namespace
-        return address
-    }
-
-    /// What leads to the same controller from another command line. ``Caller`` adds the namespace and the operator.
-    var words: [String] {
-        guard !self.kubernetes, !Caller.isPlugin else { return [] }
-        let options = [
-            ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
-            ("--key", self.key),
-        ]
-        return options.flatMap { name, value in value.map { [name, $0] } ?? [] }
     }
 }

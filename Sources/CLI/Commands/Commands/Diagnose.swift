@@ -4,6 +4,8 @@ internal import ControllerService
 internal import Domain
 internal import EtcdAPI
 internal import EtcdClient
+internal import KubernetesStorage
+internal import ObjectRecovery
 internal import Operator
 internal import Planning
 internal import Platform
@@ -16,7 +18,7 @@ struct Diagnose: AsyncParsableCommand {
         discussion: """
             Needs no controller, and changes nothing. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
             whether the members' data agrees, certificate expiry and risky versions, each with its remedy. Comparing the data \
-            makes one member at a time read its whole database.
+            makes one member at a time read its whole database. For Kubernetes, it also lists the largest resources.
 
             Takes etcdctl's connection flags and ETCDCTL_* variables. Without certificates, it looks for those of kubeadm, \
             kubespray, K3s, RKE2, Talos and k0s on this host.
@@ -57,6 +59,7 @@ struct Diagnose: AsyncParsableCommand {
         if let distribution = access.distribution { output.note("Using the certificates of \(distribution).\n") }
         let connector = GRPCConnector()
         let diagnosis = await self.diagnose(access, connector, output)
+        let largest = self.output == .spec ? [] : await self.largestResources(diagnosis, access, connector, output)
         await connector.close()
         switch self.output {
         case .spec:
@@ -67,8 +70,8 @@ struct Diagnose: AsyncParsableCommand {
             spec.clusterID = diagnosis.status.clusterID
             spec.endpoints += diagnosis.members.map(\.status.endpoint).filter { !$0.isEmpty && !spec.endpoints.contains($0) }
             return output.write(DiagnosisView.spec(named: self.name, spec))
-        case .json: output.print(DiagnosisView.node(diagnosis))
-        case nil: output.print(DiagnosisView.lines(diagnosis, style: output.terminal.style))
+        case .json: output.print(DiagnosisView.node(diagnosis, largest: largest))
+        case nil: output.print(DiagnosisView.lines(diagnosis, largest: largest, style: output.terminal.style))
         }
         if !diagnosis.problems.isEmpty { throw CommandError.quietly(.failed) }
     }
@@ -91,6 +94,19 @@ struct Diagnose: AsyncParsableCommand {
         }
         let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()
         return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
+    }
+
+    private func largestResources(
+        _ diagnosis: Diagnosis, _ access: EtcdctlOptions.Access, _ connector: GRPCConnector, _ output: Output
+    ) async -> [UsageReport.Row] {
+        guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }) else { return [] }
+        let client = connector.connect(to: [member.status.endpoint], timeout: .seconds(5), as: access.credentials)
+        do {
+            return Array(try await LiveObjects(client, KeyLayout()).largestResources().prefix(5))
+        } catch {
+            output.note("The sizes of Kubernetes resources could not be read: \(error)\n")
+            return []
+        }
     }
 
     private func measure(_ members: [ObservedMember], as credentials: ClientCredentials) async -> [String: [MemberMetrics]] {

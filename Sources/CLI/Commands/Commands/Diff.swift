@@ -27,8 +27,8 @@ struct DiffCommand: ParsableCommand {
               quorate diff --from monday.db --to tuesday.db --prefix /registry/pods/
               quorate diff --from ./data/m1@4711 --to ./data/m1
               quorate diff --from now.db@4711 --to now.db --prefix /config/ --as-writes |
-                while read -r txn; do curl -s http://127.0.0.1:2379/v3/kv/txn -d \\
-                "$txn"; done
+                (while read -r txn; do printf %s "$txn" | curl -fsS -d @- \\
+                http://127.0.0.1:2379/v3/kv/txn || exit; done)
             """)
 
     @Option(

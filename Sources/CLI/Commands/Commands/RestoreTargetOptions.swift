@@ -27,7 +27,11 @@ struct RestoreTargetOptions: ParsableArguments {
         transform: { try TimeArgument($0, now: SystemClock().now()) })
     var toTime: TimeArgument?
 
-    @Option(name: .long, help: ArgumentHelp("Restore everything before the last deletion of this key.", valueName: "key"))
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Restore everything before the last deletion of this key. That of a Kubernetes object begins with its "
+                + "deletionTimestamp.", valueName: "key"))
     var beforeDelete: String?
 
     @Flag(name: .long, help: "Restore up to damage in a WAL or a gap in the WAL archive. Later writes are lost.")

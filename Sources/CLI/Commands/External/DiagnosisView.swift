@@ -1,3 +1,4 @@
+internal import ObjectRecovery
 internal import Planning
 internal import Platform
 internal import Rendering
@@ -6,7 +7,7 @@ internal import YAML
 
 /// What `quorate diagnose` prints.
 enum DiagnosisView {
-    static func lines(_ diagnosis: Diagnosis, style: Style) -> [String] {
+    static func lines(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], style: Style) -> [String] {
         let status = diagnosis.status
         var lines: [String] = []
         if let id = status.clusterID {
@@ -17,6 +18,11 @@ enum DiagnosisView {
         }
         if let revision = diagnosis.hashesAgreeAt { lines.append("All voters have the same HashKV at revision \(revision).") }
         if let expiry = status.tls?.certificateExpiry { lines.append("The certificate files are valid until \(expiry).") }
+        if !largest.isEmpty {
+            let rows = largest.map { [$0.name, "\($0.objects)", Human.bytes($0.bytes)].map { TextTable.Cell($0) } }
+            lines +=
+                [""] + TextTable(header: ["LARGEST RESOURCES", "OBJECTS", "ESTIMATED SIZE"], rows: rows).lines(style: style)
+        }
         for problem in diagnosis.problems {
             lines +=
                 ["", style.paint(problem.summary, .red)]
@@ -39,7 +45,7 @@ enum DiagnosisView {
         return texts.map { TextTable.Cell($0.isEmpty ? "-" : $0) }
     }
 
-    static func node(_ diagnosis: Diagnosis) -> Node {
+    static func node(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = []) -> Node {
         let problems = diagnosis.problems.map {
             Node.mapping(["summary": .string($0.summary), "message": .string($0.message), "remedy": .string($0.remedy)])
         }
@@ -49,6 +55,8 @@ enum DiagnosisView {
         result["members"] = .sequence(diagnosis.members.map(self.node))
         result["hashesAgreeAtRevision"] = diagnosis.hashesAgreeAt.map { .int($0) }
         result["certificateExpiry"] = diagnosis.status.tls?.certificateExpiry.map { .string("\($0)") }
+        result["largestResources"] = .sequence(
+            largest.map { .mapping(["name": .string($0.name), "objects": .int($0.objects), "estimatedBytes": .int($0.bytes)]) })
         result["problems"] = .sequence(problems)
         result["notChecked"] = .sequence(diagnosis.notChecked.map { .string($0) })
         return .mapping(result)

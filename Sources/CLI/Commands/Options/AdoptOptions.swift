@@ -144,8 +144,7 @@ struct AdoptServerOptions: ParsableArguments {
     }
 
     var options: ServerOptions {
-        var options = ServerOptions()
-        options.namespace = self.namespace
+        var options = ConnectionOptions()
         options.server = self.server
         options.kubernetes = false
         options.cacert = nil
@@ -156,7 +155,7 @@ struct AdoptServerOptions: ParsableArguments {
         kubeconfig.kubeconfig = nil
         kubeconfig.context = nil
         options.kubeconfig = kubeconfig
-        return options
+        return ServerOptions(options, namespace: self.namespace)
     }
 }
 

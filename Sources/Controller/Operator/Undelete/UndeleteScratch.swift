@@ -3,6 +3,7 @@ internal import Runtimes
 
 /// A directory for the files of one run, held by a lock. What ended runs left is removed when the next one begins.
 struct UndeleteScratch: Sendable {
+    private static let defaultPrefix = ".undelete-"
     private static let lockName = "lock"
 
     let path: String
@@ -11,7 +12,7 @@ struct UndeleteScratch: Sendable {
 
     /// Blocks.
     /// - Parameter prefix: What the directory's name begins with, by the kind of run.
-    init(in directory: String, _ disk: any Disk, named prefix: String = ".undelete-") throws(DiskError) {
+    init(in directory: String, _ disk: any Disk, named prefix: String = Self.defaultPrefix) throws(DiskError) {
         try disk.makeDirectory(directory)
         for name in try disk.list(directory) where name.hasPrefix(prefix) {
             Self.removeAbandoned("\(directory)/\(name)", disk)
@@ -21,6 +22,11 @@ struct UndeleteScratch: Sendable {
         try disk.makeDirectory(self.path)
         self.lock = try disk.open("\(self.path)/\(Self.lockName)", .createNew)
         _ = try self.lock.tryLock()
+    }
+
+    /// How many runs are in progress.
+    static func count(in directory: String, _ disk: any Disk) -> Int {
+        (try? disk.list(directory))?.count { $0.hasPrefix(Self.defaultPrefix) } ?? 0
     }
 
     /// Blocks.

@@ -2,13 +2,15 @@ internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 
-/// Writes keys back in guarded transactions: each key only if it is still missing.
+/// Writes keys back in guarded transactions: each key only if it has not changed since it was read.
 struct UndeleteWriter: Sendable {
     struct Item: Sendable, Hashable {
         var key: [UInt8]
         var value: [UInt8]
         /// 0 for none.
         var lease: Int64 = 0
+        /// The mod revision that the key must have; 0 if it must be missing.
+        var expectedRevision: Int64 = 0
     }
 
     enum Outcome: Sendable, Hashable {
@@ -31,14 +33,19 @@ struct UndeleteWriter: Sendable {
     let clock: any WallClock
 
     /// Cuts a list into batches that members take.
-    /// - Parameter sizes: Of each key and its value, in bytes.
-    static func batches(_ sizes: [(key: Int, value: Int)]) -> [Range<Int>] {
+    /// - Parameters:
+    ///   - sizes: Of each key and its value, in bytes.
+    ///   - families: A number for each key. Neighbours with the same number start a new batch unless they all fit.
+    static func batches(_ sizes: [(key: Int, value: Int)], families: [Int]? = nil) -> [Range<Int>] {
+        // A key appears in a condition, in the put, and in the range that finds a conflict.
+        let costs = sizes.map { 3 * $0.key + $0.value + 64 }
+        let families = families ?? Array(sizes.indices)
         var batches: [Range<Int>] = []
         var (start, bytes) = (0, 0)
-        for (place, size) in sizes.enumerated() {
-            // Each key stands in a condition, in the put, and in the question who has it if not.
-            let cost = 3 * size.key + size.value + 64
-            if place > start, place - start == Self.operationLimit || bytes + cost > Self.batchSize {
+        for (place, cost) in costs.enumerated() {
+            let isFirst = place == 0 || families[place] != families[place - 1]
+            let end = isFirst ? families[place...].prefix { $0 == families[place] }.endIndex : place + 1
+            if place > start, end - start > Self.operationLimit || costs[place..<end].reduce(bytes, +) > Self.batchSize {
                 batches.append(start..<place)
                 (start, bytes) = (place, 0)
             }
@@ -49,19 +56,22 @@ struct UndeleteWriter: Sendable {
     }
 
     /// Writes a batch. What members do not take as a whole is written in parts.
-    /// - Returns: One outcome for each item.
+    /// - Parameter stopsAtFailure: Whether nothing is written after an item that was not, because it may depend on that.
+    /// - Returns: One outcome for each item, up to the one at which it stopped.
     /// - Throws: What concerns all further writes too. Some items may have been written.
-    func write(_ items: [Item]) async throws(EtcdError) -> [Outcome] {
+    func write(_ items: [Item], stopsAtFailure: Bool = false) async throws(EtcdError) -> [Outcome] {
         var outcomes = [Outcome](repeating: .back, count: items.count)
         var waiting = [Array(items.indices)]
-        while let batch = waiting.popLast() {
+        var end: Int { stopsAtFailure ? outcomes.firstIndex { $0 != .back } ?? items.count : items.count }
+        while let batch = waiting.popLast()?.filter({ [end] in $0 < end }) {
+            if batch.isEmpty { continue }
             do throws(EtcdError) {
                 let taken = try await self.retrying { () async throws(EtcdError) in try await self.put(batch.map { items[$0] })
                 }
                 guard !taken.isEmpty else { continue }
                 let rest = batch.enumerated().filter { !taken.contains($0.offset) }.map(\.element)
                 for place in taken { outcomes[batch[place]] = try await self.judge(items[batch[place]]) }
-                if !rest.isEmpty { waiting.append(rest) }
+                waiting.append(rest)
             } catch {
                 guard error.isAboutRequest else { throw error }
                 if batch.count == 1 {
@@ -71,15 +81,15 @@ struct UndeleteWriter: Sendable {
                 }
             }
         }
-        return outcomes
+        return Array(outcomes.prefix(end + 1))
     }
 
-    /// Puts all items if all of them are missing, else none.
-    /// - Returns: The places of those that are there.
+    /// Puts all items if all of them have the expected revision, else none.
+    /// - Returns: The positions of those that do not.
     private func put(_ items: [Item]) async throws(EtcdError) -> Set<Int> {
         var request = TxnRequest()
         for item in items {
-            request.compare.append(.version(of: item.key, .equal, 0))
+            request.compare.append(.modRevision(of: item.key, .equal, item.expectedRevision))
             request.success.append(.put(PutRequest(key: item.key, value: item.value, lease: item.lease)))
         }
         // One item needs no question, and its value may need all the room there is.
@@ -87,8 +97,9 @@ struct UndeleteWriter: Sendable {
         let response = try await self.client.txn(request)
         if response.succeeded { return [] }
         guard items.count > 1 else { return [0] }
-        let taken = response.responses.enumerated().filter { _, response in
-            if case .range(let range) = response { !range.kvs.isEmpty } else { false }
+        let taken = response.responses.enumerated().filter { position, response in
+            guard case .range(let range) = response, position < items.count else { return false }
+            return range.kvs.first?.modRevision ?? 0 != items[position].expectedRevision
         }
         guard !taken.isEmpty else { throw EtcdError(.internal, "a transaction failed although all its conditions hold") }
         return Set(taken.map(\.offset))
@@ -103,7 +114,7 @@ struct UndeleteWriter: Sendable {
     }
 
     /// Repeats a call that no leader answered. Every call here may be made twice.
-    private func retrying<Value>(_ call: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
+    func retrying<Value>(_ call: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
         var attempt = 1
         while true {
             do throws(EtcdError) { return try await call() } catch {

@@ -18,6 +18,7 @@ extension Story {
             "snapshot": self.snapshot,
             "drill": self.drill,
             "undelete": self.undelete,
+            "recover Kubernetes objects": self.recoverObjects,
             "compact during an outage": self.compactDuringOutage,
             "restore by the owner": { try await self.restoreByOwner(owner) },
             "shorten retention": self.shortenRetention,

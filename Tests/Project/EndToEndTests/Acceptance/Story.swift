@@ -38,6 +38,7 @@ final class Story {
             "drill": self.drill,
             "restore to a time": self.restoreToTime,
             "undelete": self.undelete,
+            "recover Kubernetes objects": self.recoverObjects,
             "lose quorum": self.loseQuorum,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": self.loseEverything,

@@ -1,5 +1,5 @@
 /// The etcd key of a Kubernetes object: the root, the resource's path, the namespace if there is one, and the name.
-package struct ObjectKey: Sendable, Hashable {
+package struct StorageKey: Sendable, Hashable {
     /// The key prefixes of Kubernetes and OpenShift.
     package static let roots = ["/registry/", "/kubernetes.io/", "/openshift.io/"]
 
@@ -17,8 +17,8 @@ package struct ObjectKey: Sendable, Hashable {
     }
 
     /// Nil for keys outside the roots, and for the API server's own records, such as its allocated node ports.
-    package init?(_ key: [UInt8]) {
-        guard let root = Self.roots.first(where: { key.starts(with: $0.utf8) }) else { return nil }
+    package init?(_ key: [UInt8], roots: [String] = Self.roots) {
+        guard let root = roots.first(where: { key.starts(with: $0.utf8) }) else { return nil }
         var rest = key.dropFirst(root.utf8.count)
         guard let resource = Self.takeResource(&rest) else { return nil }
         let namespace = Self.takeDirectory(&rest) ?? ""

@@ -1,7 +1,7 @@
 internal import KubernetesStorage
 internal import Testing
 
-struct ObjectKeyTests {
+struct StorageKeyTests {
     @Test(arguments: [
         ("/registry/deployments/shop/web", "deployments.apps shop web"), ("/registry/minions/a.b", "nodes  a.b"),
         ("/kubernetes.io/services/specs/shop/web", "services shop web"), ("/openshift.io/routes/shop/a", "routes shop a"),
@@ -9,7 +9,7 @@ struct ObjectKeyTests {
         ("/openshift.io/oauth/clients/a", "oauthclients.oauth.openshift.io  a"),
     ])
     func keysRoundTrip(text: String, expected: String) throws {
-        let key = try #require(ObjectKey(Array(text.utf8)))
+        let key = try #require(StorageKey(Array(text.utf8)))
         #expect("\(key.resource) \(key.namespace) \(key.name)" == expected)
         #expect(key.bytes == Array(text.utf8))
     }
@@ -19,7 +19,7 @@ struct ObjectKeyTests {
         "/registry/peerserverleases/a", "/registry/pods/a", "/registry/pods/a/", "/registry/minions/a/b", "/registry/a.b/c//d",
     ])
     func otherKeysAreNotObjects(text: String) {
-        #expect(ObjectKey(Array(text.utf8)) == nil)
+        #expect(StorageKey(Array(text.utf8)) == nil)
     }
 
     @Test func resourcesHaveKubectlNames() {

@@ -1,0 +1,129 @@
+package import EtcdAPI
+package import EtcdWire
+package import KubernetesStorage
+internal import Recovery
+
+/// Reads Kubernetes objects from a running cluster, in requests of bounded size. It never writes.
+package struct LiveObjects: Sendable {
+    /// So many values of etcd's default maximum size fit in one response.
+    private static let pageSize = 32
+    /// etcd's default `--max-txn-ops`.
+    private static let maxOperations = 128
+    /// How many resources and other keys ``largestResources()`` looks at.
+    private static let maxResources = 2000
+
+    private let client: any KeyValueClient
+    private let layout: KeyLayout
+
+    package init(_ client: any KeyValueClient, _ layout: KeyLayout) {
+        self.client = client
+        self.layout = layout
+    }
+
+    /// The objects with these keys that exist.
+    /// - Parameter known: An earlier result. Only the values that changed since are transferred.
+    package func read(
+        _ keys: [StorageKey], known: [StorageKey: ObjectSummary]
+    ) async throws(EtcdError) -> [StorageKey: ObjectSummary] {
+        var objects: [StorageKey: ObjectSummary] = [:]
+        var changed: [StorageKey] = []
+        try await self.forEach(keys, keysOnly: true) { stored in
+            guard let key = self.layout.parse(stored.key) else { return }
+            if known[key]?.modRevision == stored.modRevision { objects[key] = known[key] } else { changed.append(key) }
+        }
+        try await self.forEach(changed, keysOnly: false) { stored in
+            if let object = ObjectSummary(stored, self.layout) { objects[object.key] = object }
+        }
+        return objects
+    }
+
+    /// - Parameter revision: 0 for the current one.
+    package func value(of key: StorageKey, at revision: Int64 = 0) async throws(EtcdError) -> KeyValue? {
+        try await self.client.range(RangeRequest(key: key.bytes, revision: revision)).kvs.first
+    }
+
+    package func services() async throws(EtcdError) -> [ObjectSummary] {
+        var services: [ObjectSummary] = []
+        try await self.list(self.layout.prefix(of: .services)) { stored in
+            if let service = ObjectSummary(stored, self.layout) { services.append(service) }
+            return true
+        }
+        return services
+    }
+
+    package func definitions() async throws(EtcdError) -> [ResourceDefinition] {
+        var definitions: [ResourceDefinition?] = []
+        try await self.list(self.layout.prefix(of: .definitions)) { stored in
+            definitions.append(self.layout.parse(stored.key).flatMap { ResourceDefinition(name: $0.name, value: stored.value) })
+            return true
+        }
+        return definitions.compactMap(\.self)
+    }
+
+    /// Those of some encryption keys that no object of a key's resource uses; nil if the resource has no objects.
+    package func unused(_ encryptionKeys: Set<String>, beside key: StorageKey) async throws(EtcdError) -> Set<String>? {
+        var unused: Set<String>?
+        try await self.list(KeyLayout(prefix: key.root).prefix(of: key.resource)) { stored in
+            unused = unused ?? encryptionKeys
+            if case .encrypted(let keyID)? = StorageEncoding(stored.value) { unused?.remove(keyID) }
+            return unused != []
+        }
+        return unused
+    }
+
+    /// The oldest revision that is not compacted. A member's status lacks it, so it is found by bisection.
+    package func oldestRevision() async throws(EtcdError) -> Int64 {
+        var request = RangeRequest(key: Array(self.layout.root.utf8), keysOnly: true)
+        var (low, high) = (Int64(1), try await self.client.range(request).header.revision)
+        while low < high {
+            request.revision = low + (high - low) / 2
+            do {
+                _ = try await self.client.range(request)
+                high = request.revision
+            } catch {
+                guard error.code == .outOfRange else { throw error }
+                low = request.revision + 1
+            }
+        }
+        return low
+    }
+
+    /// The resources by size, largest first. Counts are exact; sizes are estimated from one page of each resource.
+    package func largestResources() async throws(EtcdError) -> [UsageReport.Row] {
+        let root = KeyRange(prefix: Array(self.layout.root.utf8))
+        var next = RangeRequest(key: root.start, rangeEnd: root.end ?? [0], limit: 1, serializable: true, keysOnly: true)
+        var rows: [UsageReport.Row] = []
+        for _ in 0..<Self.maxResources {
+            guard let first = try await self.client.range(next).kvs.first?.key else { break }
+            next.key = first + [0]
+            guard let resource = self.layout.parse(first)?.resource,
+                let end = KeyRange(prefix: self.layout.prefix(of: resource)).end
+            else { continue }
+            let page = try await self.client.range(
+                RangeRequest(key: first, rangeEnd: end, limit: Int64(Self.pageSize), serializable: true))
+            let mean = page.kvs.reduce(0) { $0 + $1.key.count + $1.value.count } / max(1, page.kvs.count)
+            let bytes = Int64(clamping: Int128(mean) * Int128(page.count))
+            rows.append(UsageReport.Row(name: resource.description, objects: page.count, bytes: bytes))
+            next.key = end
+        }
+        return rows.sorted { $0.bytes > $1.bytes }
+    }
+
+    private func list(_ prefix: [UInt8], shouldContinue: (KeyValue) -> Bool) async throws(EtcdError) {
+        var request = RangeRequest(key: prefix, rangeEnd: KeyRange(prefix: prefix).end ?? [0], limit: Int64(Self.pageSize))
+        while true {
+            let page = try await self.client.range(request)
+            guard page.kvs.allSatisfy(shouldContinue), page.more, let last = page.kvs.last else { return }
+            request.key = last.key + [0]
+        }
+    }
+
+    private func forEach(_ keys: [StorageKey], keysOnly: Bool, _ body: (KeyValue) -> Void) async throws(EtcdError) {
+        let count = keysOnly ? Self.maxOperations : Self.pageSize
+        for start in stride(from: 0, to: keys.count, by: count) {
+            var request = TxnRequest()
+            request.success = keys[start...].prefix(count).map { .range(RangeRequest(key: $0.bytes, keysOnly: keysOnly)) }
+            for case .range(let range) in try await self.client.txn(request).responses { range.kvs.forEach(body) }
+        }
+    }
+}

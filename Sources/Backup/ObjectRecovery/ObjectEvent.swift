@@ -1,0 +1,164 @@
+package import KubernetesStorage
+
+/// One message of the response to an ``ObjectRequest``. Times are in RFC 3339, and say when the WAL archive saw a change.
+package enum ObjectEvent: Sendable, Hashable, Codable {
+    case progress(phase: String, done: Int64, total: Int64)
+    /// A sentence on what is waited for, or on where the result is incomplete.
+    case note(text: String)
+    case changes(report: ChangeReport)
+    case history(report: VersionReport)
+    case object(json: String)
+    case usage(report: UsageReport)
+    case plan(report: ObjectPlan)
+    case result(report: ObjectResult)
+    case failure(message: String, isRefusal: Bool)
+}
+
+/// An object, as reports name it.
+package struct ReportedObject: Sendable, Hashable, Codable {
+    /// Such as `deployments.apps`.
+    package var resource: String
+    /// Empty for a cluster-scoped object.
+    package var namespace: String
+    package var name: String
+
+    package init(_ key: StorageKey) {
+        self.resource = key.resource.description
+        self.namespace = key.namespace
+        self.name = key.name
+    }
+}
+
+/// What a revision did to an object.
+package enum ObjectChangeKind: String, Sendable, Hashable, Codable {
+    /// The version that it had at the start of the period.
+    case existed
+    case created, changed, terminating, deleted
+    /// It was deleted and then created.
+    case recreated
+}
+
+/// What was created, changed and deleted in a period.
+package struct ChangeReport: Sendable, Hashable, Codable {
+    /// How many objects of one resource and namespace had each outcome.
+    package struct Group: Sendable, Hashable, Codable {
+        package var namespace: String
+        package var resource: String
+        package var created = 0
+        package var changed = 0
+        /// Includes objects that are terminating or were re-created.
+        package var deleted = 0
+    }
+
+    /// The outcome for one object, and its last change. For an object that was deleted, that is the last step of the deletion.
+    package struct Item: Sendable, Hashable, Codable {
+        package var object: ReportedObject
+        package var change: ObjectChangeKind
+        package var revision: Int64
+        package var time: String?
+    }
+
+    /// Those with the most deletions first.
+    package var groups: [Group]
+    package var totalGroups: Int
+    /// The most recent ones, oldest first.
+    package var objects: [Item]
+    package var totalObjects: Int
+}
+
+/// The versions of one object.
+package struct VersionReport: Sendable, Hashable, Codable {
+    /// One write.
+    package struct Item: Sendable, Hashable, Codable {
+        package var change: ObjectChangeKind
+        package var revision: Int64
+        package var time: String?
+        package var manager: String?
+        /// From the version before it: a line each.
+        package var differences: [String] = []
+    }
+
+    package var object: ReportedObject
+    /// The most recent ones, oldest first.
+    package var versions: [Item]
+    package var totalVersions: Int
+}
+
+/// What fills a database, and what is written to it.
+package struct UsageReport: Sendable, Hashable, Codable {
+    /// The totals of a resource or a namespace.
+    package struct Row: Sendable, Hashable, Codable {
+        package var name: String
+        /// The current objects, and the bytes of their current versions.
+        package var objects: Int64 = 0
+        package var bytes: Int64 = 0
+        package var writes: Int64 = 0
+        package var writtenBytes: Int64 = 0
+    }
+
+    package var revision: Int64
+    /// The first revision whose writes are counted; nil if there are none.
+    package var writesSinceRevision: Int64?
+    package var total: Row
+    /// The largest and the most written, by size.
+    package var resources: [Row]
+    package var namespaces: [Row]
+}
+
+/// What an undelete or a revert would write.
+package struct ObjectPlan: Sendable, Hashable, Codable {
+    /// What is done with an object.
+    package enum Action: String, Sendable, Hashable, Codable {
+        case restore, cancelDeletion, revert, unchanged, skip, blocked
+    }
+
+    /// One object of the plan.
+    package struct Item: Sendable, Hashable, Codable {
+        package var object: ReportedObject
+        package var action: Action
+        package var reason: String?
+
+        package init(_ key: StorageKey, _ action: Action, reason: String? = nil) {
+            self.object = ReportedObject(key)
+            self.action = action
+            self.reason = reason
+        }
+    }
+
+    /// What an approval names.
+    package var id: String
+    package var object: ReportedObject
+    /// The revision whose versions are written.
+    package var revision: Int64
+    package var deletionTime: String?
+    package var objects: [Item] = []
+    /// For a revert: a line each.
+    package var differences: [String] = []
+    package var warnings: [String] = []
+
+    package init(id: String, object: StorageKey, revision: Int64) {
+        self.id = id
+        self.object = ReportedObject(object)
+        self.revision = revision
+    }
+
+    package var writeCount: Int { self.objects.count { [.restore, .cancelDeletion, .revert].contains($0.action) } }
+
+    /// Whether an approval has anything to write, or to check after an interrupted run.
+    package var hasEffect: Bool {
+        self.writeCount > 0 || self.objects.contains { $0.object == self.object && $0.action == .unchanged }
+    }
+}
+
+/// What the cluster had at the end of a recovery.
+package struct ObjectResult: Sendable, Hashable, Codable {
+    /// Objects of the plan that exist.
+    package var present = 0
+    /// Those of them that were deleted again, and written again.
+    package var repaired = 0
+    /// Objects that a controller replaced with an equivalent one.
+    package var replaced = 0
+    package var lost: [ObjectPlan.Item] = []
+
+    package init() {}
+}

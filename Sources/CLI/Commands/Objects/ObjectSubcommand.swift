@@ -1,0 +1,138 @@
+internal import ArgumentParser
+internal import Domain
+internal import KubernetesStorage
+internal import NIOHTTP1
+internal import ObjectRecovery
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import Resources
+internal import Runtimes
+internal import YAML
+
+/// A subcommand of `objects`. It describes a request, which runs in a controller or on files.
+protocol ObjectSubcommand: ControllerCommand {
+    var options: ObjectOptions { get }
+    /// Nil for a subcommand that needs a controller.
+    var files: ObjectFileOptions? { get }
+    var request: ObjectRequest { get }
+}
+
+extension ObjectSubcommand {
+    var server: ServerOptions { ServerOptions(self.options.connection, namespace: self.options.clusterNamespace) }
+
+    func validate() throws {
+        if let problem = self.request.problem { throw ValidationError(problem) }
+    }
+
+    mutating func run() async throws {
+        guard let files = self.files, !files.from.isEmpty else { return try await self.runWithController() }
+        let (disk, output) = (try files.keyring.backupDisk(), Output.standard())
+        let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
+        defer { try? RealDisk().removeTree(scratch) }
+        var sources = RestoreRequest(from: files.from, to: "\(scratch)/state")
+        sources.sourceClusterName = self.options.clusterName
+        var notes: [ObjectEvent] = []
+        defer { for note in notes { try? self.print(note, to: output) } }
+        let events = try output.run { progress throws(RecoveryError) in
+            var reader = ObjectHistoryReader(self.request, history: try KeyHistory(sources, disk: disk, progress: progress))
+            defer { notes = reader.notes }
+            return try reader.read()
+        }
+        for event in events { try self.print(event, to: output) }
+    }
+
+    func run(in context: Context) async throws {
+        let (request, cluster) = (self.request, try await self.cluster(in: context))
+        // Not `context.print`, which rewrites commands in the text.
+        let output = Output(terminal: context.terminal, write: context.write, note: context.note)
+        var progress = Progress(context: context, title: cluster)
+        var shownAt = context.clock.uptime()
+        var plan: ObjectPlan?
+        var last: ObjectEvent?
+        let path = context.client.path(EtcdCluster.plural, cluster, "objects")
+        try await context.client.follow(.POST, path, body: ObjectJSON.encode(request)) { line in
+            guard let event = ObjectJSON.decode(ObjectEvent.self, line) else {
+                throw CommandError(.failed, "the controller's response cannot be read; use the same version as the controller")
+            }
+            if case .progress(let phase, let done, let total) = event, context.clock.uptime() - shownAt >= .seconds(2) {
+                shownAt = context.clock.uptime()
+                progress.show(phase, total > 0 ? "\(min(4, Int128(done) * 4 / Int128(total)) * 25) %" : "")
+            }
+            if case .plan(let report) = event { plan = report }
+            last = event
+            try self.print(event, to: output)
+            return true
+        }
+        try self.finish(last, plan, cluster: "\(context.client.namespace ?? "default")/\(cluster)")
+    }
+
+    private func cluster(in context: Context) async throws -> String {
+        if let name = self.options.clusterName { return name }
+        let names = try await context.client.list(EtcdCluster.self).items.map(\.metadata.name)
+        guard names.count != 1 else { return names[0] }
+        let found = names.isEmpty ? "no cluster" : names.joined(separator: ", ")
+        throw CommandError(
+            .usage, "add --cluster [NAMESPACE/]NAME; the namespace \(context.client.namespace ?? "default") has \(found)")
+    }
+
+    private func print(_ event: ObjectEvent, to output: Output) throws(CommandError) {
+        func print(json: [UInt8]) throws(CommandError) {
+            let node: Node
+            do { node = try Node.read(json: json, limits: .storedObject) } catch {
+                throw CommandError(.failed, "\(error)")
+            }
+            if self.options.output == .json { output.print(node) } else { output.write("---\n" + node.yaml()) }
+        }
+        func print(_ report: some Encodable, _ lines: [String]) throws(CommandError) {
+            if self.options.output == nil { output.print(lines) } else { try print(json: ObjectJSON.encode(report)) }
+        }
+        let view = ObjectsView(request: self.request, style: output.terminal.style)
+        switch event {
+        case .progress, .failure: break
+        case .note(let text): output.note("note: \(text)\n")
+        case .object(let json): try print(json: Array(json.utf8))
+        case .changes(let report): try print(report, view.lines(report))
+        case .history(let report): try print(report, view.lines(report))
+        case .usage(let report): try print(report, view.lines(report))
+        case .plan(let report): try print(report, view.lines(report))
+        case .result(let report): try print(report, view.lines(report))
+        }
+    }
+
+    /// Derives the exit status from the last event.
+    private func finish(_ last: ObjectEvent?, _ plan: ObjectPlan?, cluster: String) throws(CommandError) {
+        let approval = plan.map { self.approval(of: $0, cluster: cluster) } ?? ""
+        let retry = plan != nil && self.request.isApproved ? "\nTo run the plan above:  \(approval)" : ""
+        switch last {
+        case .changes?, .history?, .object?, .usage?: return
+        case .failure(let message, let isRefusal)?: throw CommandError(isRefusal ? .unsafe : .failed, message + retry)
+        case .result(let result)?:
+            guard result.lost.isEmpty else {
+                throw CommandError(.failed, "\(Human.count(result.lost.count, "object")) not recovered" + retry)
+            }
+        case .plan(let plan)? where !plan.hasEffect:
+            throw CommandError(.failed, "nothing can be recovered, for the reasons above")
+        case .plan(let plan)? where !self.request.isApproved:
+            if plan.writeCount > 0 { throw CommandError.preview("Nothing was written. To approve:  \(approval)") }
+        default: throw CommandError(.failed, "the connection to the controller was lost" + retry)
+        }
+    }
+
+    /// The command that carries out a plan.
+    private func approval(of plan: ObjectPlan, cluster: String) -> String {
+        let (request, defaults) = (self.request, ObjectRequest(self.request.verb))
+        var words = ["objects", request.verb.rawValue, "\(plan.object.resource)/\(plan.object.name)"]
+        if !plan.object.namespace.isEmpty { words += ["-n", plan.object.namespace] }
+        words += ["--cluster", cluster]
+        // A time can be in an earlier timeline, whose revisions mean something else.
+        words += request.time.map { ["--to-time", $0.rfc3339] } ?? ["--to-revision", "\(plan.revision)"]
+        if request.etcdPrefix != defaults.etcdPrefix { words += ["--etcd-prefix", request.etcdPrefix] }
+        if request.settleSeconds != defaults.settleSeconds { words += ["--settle", "\(request.settleSeconds)s"] }
+        if request.includesEncrypted { words.append("--with-encrypted") }
+        if request.allowsUnusedKey { words.append("--allow-unused-key") }
+        words += self.server.words + ["--approve", "--plan", plan.id]
+        let program = ServerOptions(self.options.connection, namespace: nil).caller().start
+        return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
+    }
+}

@@ -1,0 +1,209 @@
+internal import ArgumentParser
+internal import ObjectRecovery
+internal import Platform
+
+struct ObjectsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "objects",
+        abstract: "Find, read and recover the Kubernetes objects that a cluster stores or stored.",
+        discussion: """
+            Objects are named as in kubectl. Their versions come from etcd's own history, the snapshots and the WAL archive. \
+            With --from, the subcommands that only read need no controller.
+
+            Examples:
+              quorate objects changes --deleted --since 2h
+              quorate objects history deployment/web -n shop
+              quorate objects undelete namespace/shop
+            """,
+        subcommands: [Changes.self, History.self, Get.self, Usage.self, Undelete.self, Revert.self])
+
+    private static var objectHelp: ArgumentHelp { ArgumentHelp("The object, such as deployment/web.", valueName: "type/name") }
+    private static var searchHelp: ArgumentHelp {
+        ArgumentHelp("How far back to look for the deletion. The default is 1d.", valueName: "time")
+    }
+    private static let day = Duration.seconds(86_400)
+
+    static func time(_ word: String) throws -> Timestamp { try TimeSpan.moment(word, now: SystemClock().now()) }
+
+    /// - Parameter end: Nil for now.
+    static func time(_ length: Duration, before end: Timestamp?) -> Timestamp {
+        Timestamp(seconds: (end ?? SystemClock().now()).seconds) - length
+    }
+
+    struct Changes: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List what was created, changed and deleted in a period.",
+            discussion: """
+                The default is the last hour, in all namespaces. Events and Leases are left out unless you name them.
+
+                Examples:
+                  quorate objects changes --deleted --since 6h
+                  quorate objects changes deployments -n shop --since 2h --until 1h
+                """)
+
+        @Argument(help: "Only objects of this type.") var type: String?
+        @Flag(name: .long, help: "Only objects that were deleted, or are being deleted.") var deleted = false
+        @OptionGroup var period: ObjectPeriodOptions
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+        var request: ObjectRequest {
+            var request = self.options.request(.changes)
+            self.period.apply(to: &request, length: .seconds(3600))
+            request.resource = self.type
+            request.isDeletedOnly = self.deleted
+            return request
+        }
+    }
+
+    struct History: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the versions of an object, with what each changed and its field manager.",
+            discussion: """
+                The default is the last day.
+
+                Examples:
+                  quorate objects history deployment/web -n shop
+                  quorate objects history cm/settings -n shop --since 7d --from ./backups
+                """)
+
+        @Argument(help: ObjectsCommand.objectHelp) var object: [String]
+        @Flag(name: .long, help: "Show the data of a Secret.") var showSecrets = false
+        @OptionGroup var period: ObjectPeriodOptions
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+        var request: ObjectRequest {
+            var request = self.options.request(.history, object: self.object)
+            self.period.apply(to: &request, length: ObjectsCommand.day)
+            request.showsSecrets = self.showSecrets
+            return request
+        }
+    }
+
+    struct Get: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print an object as it was at a time or revision.",
+            discussion: """
+                Examples:
+                  quorate objects get deployment/web -n shop --at-time 2h
+                  quorate objects get cm/settings -n shop --before-delete --for-apply
+                  quorate objects get secret/db -n shop --from snapshot.db --show-secrets
+                """)
+
+        @Argument(help: ObjectsCommand.objectHelp) var object: [String]
+        @Option(name: .long, help: ArgumentHelp("The version at this revision.", valueName: "n")) var atRevision: Int64?
+        @Option(
+            name: .long,
+            help: ArgumentHelp("The version at this time: 2026-11-22T14:03:22Z, or 2h for two hours ago.", valueName: "time"),
+            transform: ObjectsCommand.time)
+        var atTime: Timestamp?
+        @Flag(name: .long, help: "The version before its last deletion.") var beforeDelete = false
+        @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
+        @Flag(name: .long, help: "Leave out the status and other fields that Kubernetes sets.") var forApply = false
+        @Flag(name: .long, help: "Keep metadata.managedFields.") var showManagedFields = false
+        @Flag(name: .long, help: "Show the data of a Secret.") var showSecrets = false
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+        var request: ObjectRequest {
+            var request = self.options.request(.get, object: self.object)
+            request.revision = self.atRevision
+            request.time = self.atTime
+            request.isBeforeDelete = self.beforeDelete
+            if self.beforeDelete { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
+            request.isForApply = self.forApply
+            request.showsManagedFields = self.showManagedFields
+            request.showsSecrets = self.showSecrets
+            return request
+        }
+    }
+
+    struct Usage: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show what fills the database and what is written most, by resource and namespace.",
+            discussion: """
+                Examples:
+                  quorate objects usage --since 6h
+                  quorate objects usage -n shop --from snapshot.db
+                """)
+
+        @Option(
+            name: .long,
+            help: ArgumentHelp("Count writes from this time on. The default is the last compaction.", valueName: "time"),
+            transform: ObjectsCommand.time)
+        var since: Timestamp?
+        @Option(name: .long, help: ArgumentHelp("How many of the largest and of the most written to show.", valueName: "n"))
+        var limit = 10
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+        var request: ObjectRequest {
+            var request = self.options.request(.usage)
+            request.since = self.since
+            request.limit = self.limit
+            return request
+        }
+    }
+
+    struct Undelete: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Bring back an object with its dependents, a namespace with its contents, or a CRD with its resources.",
+            discussion: """
+                Writes the objects into the running cluster as they were just before the deletion began, also if it is still \
+                in progress. UIDs, status and volume bindings are kept. Other objects are not changed. An interrupted run can \
+                be repeated.
+
+                The writes go straight to etcd, so they bypass admission and audit.
+
+                Examples:
+                  quorate objects undelete namespace/shop
+                  quorate objects undelete crd/zones.example.com --since 7d
+                  quorate objects undelete sts/db -n shop --cluster control-plane --approve
+                """)
+
+        @Argument(help: ObjectsCommand.objectHelp) var object: [String]
+        @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
+        @Flag(name: .long, help: "Also restore the missing encrypted objects that may be dependents.") var withEncrypted = false
+        @OptionGroup var write: ObjectWriteOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { nil }
+        var request: ObjectRequest {
+            var request = self.options.request(.undelete, object: self.object)
+            self.write.apply(to: &request)
+            if request.target == nil { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
+            request.includesEncrypted = self.withEncrypted
+            return request
+        }
+    }
+
+    struct Revert: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Replace an object with an earlier version of itself.",
+            discussion: """
+                The write goes straight to etcd, so it bypasses validation, admission and audit.
+
+                Examples:
+                  quorate objects revert deployment/web -n shop --to-revision 41950
+                  quorate objects revert secret/db -n shop --to-time 2h --approve
+                """)
+
+        @Argument(help: ObjectsCommand.objectHelp) var object: [String]
+        @Flag(name: .long, help: "Show the data of a Secret in the preview.") var showSecrets = false
+        @OptionGroup var write: ObjectWriteOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { nil }
+        var request: ObjectRequest {
+            var request = self.options.request(.revert, object: self.object)
+            self.write.apply(to: &request)
+            request.showsSecrets = self.showSecrets
+            return request
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package import ObjectRecovery
+internal import Platform
+
+/// What the subcommands of `objects` print.
+package struct ObjectsView {
+    /// How many names a row of a plan shows.
+    private static let maxNames = 4
+    /// How many objects are listed for each reason why they are not written.
+    private static let maxListed = 20
+
+    private let request: ObjectRequest
+    private let style: Style
+
+    package init(request: ObjectRequest, style: Style) {
+        self.request = request
+        self.style = style
+    }
+
+    package func lines(_ report: ChangeReport) -> [String] {
+        guard report.totalObjects > 0 else {
+            let period = (self.request.since.map { " since \($0)" } ?? "") + (self.request.until.map { " until \($0)" } ?? "")
+            return ["No \(self.request.isDeletedOnly ? "deletions" : "changes") found\(period)."]
+        }
+        let groups = report.groups.map { [$0.namespace, $0.resource, "\($0.created)", "\($0.changed)", "\($0.deleted)"] }
+        let objects = report.objects.map { item -> [String] in
+            let object = item.object
+            return [
+                item.time ?? "", "\(item.revision)", item.change.rawValue, object.namespace,
+                "\(object.resource)/\(object.name)",
+            ]
+        }
+        var lines = self.table(["NAMESPACE", "RESOURCE", "CREATED", "CHANGED", "DELETED"], groups)
+        lines += Self.omission("first", groups.count, of: report.totalGroups, "row") + [""]
+        lines += self.table(["TIME", "REVISION", "CHANGE", "NAMESPACE", "OBJECT"], objects)
+        lines += Self.omission("last", objects.count, of: report.totalObjects, "object")
+        return lines + Self.undated(report.objects.map(\.time))
+    }
+
+    package func lines(_ report: VersionReport) -> [String] {
+        let rows = report.versions.map { [$0.time ?? "", "\($0.revision)", $0.change.rawValue, $0.manager ?? ""] }
+        let table = self.table(["TIME", "REVISION", "CHANGE", "FIELD MANAGER"], rows)
+        var lines = Array(table.prefix(1))
+        for (row, version) in zip(table.dropFirst(), report.versions) {
+            lines += [row] + version.differences.map { "    \($0)" }
+        }
+        lines += Self.omission("last", rows.count, of: report.totalVersions, "version")
+        return lines + Self.undated(report.versions.filter { $0.change != .existed }.map(\.time))
+    }
+
+    package func lines(_ report: UsageReport) -> [String] {
+        func table(_ title: String, _ rows: [UsageReport.Row]) -> [String] {
+            let cells = rows.map {
+                [$0.name, "\($0.objects)", Human.bytes($0.bytes), "\($0.writes)", Human.bytes($0.writtenBytes)]
+            }
+            return self.table([title, "OBJECTS", "SIZE", "WRITES", "WRITTEN"], cells) + [""]
+        }
+        let writes = report.writesSinceRevision.map { " Writes are counted from revision \($0)." } ?? ""
+        return table("RESOURCE", report.resources) + table("NAMESPACE", report.namespaces + [report.total])
+            + ["Sizes are those at revision \(report.revision), without older versions and free pages.\(writes)"]
+    }
+
+    package func lines(_ plan: ObjectPlan) -> [String] {
+        let deletion = ", just before its deletion" + (plan.deletionTime.map { " at \($0)" } ?? "")
+        var lines = ["\(Self.name(plan.object)) as of revision \(plan.revision)\(self.request.target == nil ? deletion : "")"]
+        let titles: [(ObjectPlan.Action, String)] = [(.restore, "TO RESTORE"), (.cancelDeletion, "TERMINATING, TO KEEP")]
+        for (action, title) in titles {
+            let groups = Dictionary(grouping: plan.objects.filter { $0.action == action }.map(\.object), by: \.resource)
+            let rows = groups.sorted { $0.key < $1.key }.map { resource, objects in
+                let names = objects.prefix(Self.maxNames).map { object in
+                    ["", plan.object.namespace, plan.object.name].contains(object.namespace)
+                        ? object.name : "\(object.namespace)/\(object.name)"
+                }
+                return [
+                    resource, "\(objects.count)", names.joined(separator: ", ") + (objects.count > names.count ? ", ..." : ""),
+                ]
+            }
+            if !rows.isEmpty { lines += [""] + self.table([title, "COUNT", "NAMES"], rows) }
+        }
+        if !plan.differences.isEmpty { lines += [""] + plan.differences.map { "  \($0)" } }
+        lines += self.reasons("Not written", .yellow, plan.objects.filter { $0.action == .skip })
+        lines += self.reasons("Cannot come back", .red, plan.objects.filter { $0.action == .blocked })
+        let unchanged = plan.objects.count { $0.action == .unchanged }
+        lines += [
+            "", "\(Human.count(plan.writeCount, "object")) to write" + (unchanged > 0 ? ", \(unchanged) already there." : "."),
+        ]
+        guard plan.writeCount > 0 else { return lines }
+        return lines + plan.warnings + ["These writes go straight to etcd, and bypass validation, admission and audit."]
+    }
+
+    package func lines(_ result: ObjectResult) -> [String] {
+        var summary = "\(Human.count(result.present, "object")) present \(self.request.settleSeconds) s after the last write"
+        if result.repaired > 0 { summary += "; \(result.repaired) had to be written again" }
+        if result.replaced > 0 { summary += "; controllers replaced \(result.replaced) more" }
+        let verdict = result.lost.isEmpty ? self.style.paint("recovered", .green) : self.style.paint("incomplete", .red)
+        return self.reasons("Not recovered", .red, result.lost) + ["", "\(verdict): \(summary)"]
+    }
+
+    private func reasons(_ title: String, _ colour: Style.Colour, _ items: [ObjectPlan.Item]) -> [String] {
+        Dictionary(grouping: items) { $0.reason ?? "" }.sorted { $0.key < $1.key }.flatMap { reason, items -> [String] in
+            let rest = items.count > Self.maxListed ? ["  and \(items.count - Self.maxListed) more; -o json lists all"] : []
+            return ["", "\(self.style.paint(title, colour)), because \(reason):"]
+                + items.prefix(Self.maxListed).map { "  \(Self.name($0.object))" } + rest
+        }
+    }
+
+    private func table(_ header: [String], _ rows: [[String]]) -> [String] {
+        TextTable(header: header, rows: rows.map { $0.map { TextTable.Cell($0.isEmpty ? "-" : $0) } }).lines(style: self.style)
+    }
+
+    private static func name(_ object: ReportedObject) -> String {
+        "\(object.resource)/\(object.name)" + (object.namespace.isEmpty ? "" : " -n \(object.namespace)")
+    }
+
+    private static func omission(_ which: String, _ shown: Int, of total: Int, _ noun: String) -> [String] {
+        shown < total ? ["The \(which) \(shown) of \(Human.count(total, noun)). --limit shows more."] : []
+    }
+
+    private static func undated(_ times: [String?]) -> [String] {
+        times.contains(nil) ? ["Only the WAL archive records times. Changes without one may be outside the period."] : []
+    }
+}

@@ -1,0 +1,256 @@
+internal import Digests
+internal import EtcdAPI
+internal import EtcdWire
+internal import KubernetesStorage
+internal import ObjectRecovery
+internal import Platform
+internal import Recovery
+
+/// Plans an undelete or a revert against the running cluster. After approval it writes, and checks that the result lasts.
+struct ObjectWriteBack: Sendable {
+    /// How often an object is written before a controller that keeps deleting it has its way.
+    static let maxAttempts = 4
+    /// Limits the whole run if different objects keep disappearing.
+    private static let maxRounds = 100
+
+    private let request: ObjectRequest
+    private let past: PastObjects
+    private let live: LiveObjects
+    private let writer: UndeleteWriter
+    private let emit: @Sendable (ObjectEvent) -> Void
+    private let checkQuota: @Sendable ([Int]) throws -> Void
+
+    /// - Parameter checkQuota: Throws unless the database has room for rows of these sizes.
+    init(
+        _ request: ObjectRequest, _ past: PastObjects, client: any KeyValueClient, clock: any WallClock,
+        emit: @escaping @Sendable (ObjectEvent) -> Void, checkQuota: @escaping @Sendable ([Int]) throws -> Void
+    ) {
+        self.request = request
+        self.past = past
+        self.live = LiveObjects(client, request.layout)
+        self.writer = UndeleteWriter(client: client, clock: clock)
+        self.emit = emit
+        self.checkQuota = checkQuota
+    }
+
+    func run() async throws {
+        guard
+            let planner = UndeletePlanner(
+                root: self.past.root, among: self.past.objects, includesEncrypted: self.request.includesEncrypted)
+        else { preconditionFailure("PastObjects has its root") }
+        var current = CurrentObjects()
+        let warnings = try await self.checkEncryptionKeys(of: planner.scope, &current)
+        try await self.refresh(&current, planner)
+        if self.request.verb == .revert { return try await self.revert(planner.scope[0], current, warnings) }
+
+        let steps = planner.steps(given: current)
+        // A plan promises which objects exist afterwards. That holds while a deletion proceeds, and after an interrupted run.
+        let promised = steps.filter { !$0.isBlocked }.map(\.object)
+        var plan = self.makePlan(identifiedBy: promised.map { $0.key.bytes + " \($0.modRevision)".utf8 })
+        plan.objects = steps.map(ObjectPlan.Item.init)
+        let writes = steps.filter { $0.expectedRevision != nil }.map(\.object)
+        plan.warnings = warnings + writes.compactMap(current.risk) + ObjectSummary.warnings(onUndeleting: writes)
+        let candidates = planner.possibleDependents.map(\.key)
+        let existing = try await self.live.read(candidates, known: [:])
+        plan.objects += candidates.filter { existing[$0] == nil }.map {
+            .init($0, .skip, reason: "it is missing too, but encryption hides its owner. Add --with-encrypted to restore it")
+        }
+        guard try self.isApproved(plan, writes) else { return }
+        self.emit(.result(report: try await self.undelete(planner, steps, current)))
+    }
+
+    // MARK: Planning
+
+    private func makePlan(identifiedBy parts: [[UInt8]]) -> ObjectPlan {
+        let digest = SHA256.hash(Array(parts.joined(separator: [0]))).prefix(6).reduce(0) { $0 << 8 | UInt64($1) }
+        var plan = ObjectPlan(id: String(digest, radix: 16), object: self.past.root, revision: self.past.state.revision)
+        plan.deletionTime = self.past.state.deletionTime?.rfc3339
+        return plan
+    }
+
+    /// Shows the plan.
+    /// - Returns: Whether to carry it out.
+    private func isApproved(_ plan: ObjectPlan, _ writes: [ObjectSummary]) throws -> Bool {
+        self.emit(.plan(report: plan))
+        if !writes.isEmpty { try self.checkQuota(writes.map { $0.size + $0.key.bytes.count }) }
+        guard self.request.isApproved, plan.hasEffect else { return false }
+        guard self.request.plan ?? plan.id == plan.id else {
+            throw RecoveryError(.refused, "", "nothing was written, because the plan has changed since the preview")
+        }
+        return true
+    }
+
+    /// - Returns: Warnings about the keys that could not be checked.
+    private func checkEncryptionKeys(of objects: [ObjectSummary], _ current: inout CurrentObjects) async throws -> [String] {
+        guard !self.request.allowsUnusedKey else { return [] }
+        var warnings: [String] = []
+        for (resource, encrypted) in Dictionary(grouping: objects.filter { $0.encryptionKey != nil }, by: \.key.resource) {
+            let keys = Set(encrypted.compactMap(\.encryptionKey))
+            current.unusedEncryptionKeys[resource] = try await self.live.unused(keys, beside: encrypted[0].key)
+            guard current.unusedEncryptionKeys[resource] == nil else { continue }
+            let names = keys.sorted().joined(separator: ", ")
+            warnings.append("Check that kube-apiserver still has the key \(names), or it cannot list \(resource) afterwards.")
+        }
+        return warnings.sorted()
+    }
+
+    private func refresh(_ current: inout CurrentObjects, _ planner: UndeletePlanner) async throws {
+        let known = current.objects
+        current.objects = try await self.writer.retrying { () async throws(EtcdError) in
+            try await self.live.read(planner.keysToRead, known: known)
+        }
+        let writesService = planner.steps(given: current).contains {
+            $0.object.key.resource == .services && ($0.expectedRevision != nil || self.request.verb == .revert)
+        }
+        if writesService { try await self.readServices(&current) }
+    }
+
+    private func readServices(_ current: inout CurrentObjects) async throws {
+        current.setServices(try await self.writer.retrying { () async throws(EtcdError) in try await self.live.services() })
+    }
+
+    // MARK: Undeleting
+
+    /// Writes what is missing until everything has stayed for the requested time. A deletion that is still under way, or a
+    /// garbage collector that has not seen the owner yet, can remove objects again.
+    private func undelete(
+        _ planner: UndeletePlanner, _ approved: [UndeletePlanner.Step], _ initial: CurrentObjects
+    ) async throws -> ObjectResult {
+        let expected = Set(approved.filter { $0.expectedRevision != nil || $0.decision == .exists }.map(\.object.key))
+        var (steps, current) = (approved.filter { expected.contains($0.object.key) }, initial)
+        var attempts: [StorageKey: Int] = [:]
+        var failures: [StorageKey: String] = [:]
+        var (rounds, quietSeconds) = (0, 0)
+        while true {
+            let due = steps.filter { step in
+                let limit = step.object.isUnfinishedJob ? 1 : Self.maxAttempts
+                return step.expectedRevision != nil && attempts[step.object.key, default: 0] < limit
+                    && failures[step.object.key] == nil
+            }
+            if !due.isEmpty, rounds < Self.maxRounds {
+                let outcomes = try await self.write(due)
+                for (key, outcome) in outcomes {
+                    if outcome == .back { attempts[key, default: 0] += 1 }
+                    if case .failed(let reason) = outcome { failures[key] = reason }
+                }
+                rounds += 1
+                quietSeconds = 0
+                // At once, so that an encrypted object is recognized before a controller updates it.
+                try await self.refresh(&current, planner)
+                current.rememberEncrypted(planner.scope)
+                if outcomes.last?.1 != .back {
+                    steps = planner.steps(given: current).filter { expected.contains($0.object.key) }
+                    continue
+                }
+            } else if quietSeconds >= self.request.settleSeconds {
+                break
+            }
+            try await self.pause(after: quietSeconds)
+            quietSeconds += 1
+            try await self.refresh(&current, planner)
+            steps = planner.steps(given: current).filter { expected.contains($0.object.key) }
+        }
+        if steps.contains(where: { $0.object.key.resource == .services }) { try await self.readServices(&current) }
+        return Self.result(approved.filter(\.isBlocked) + steps, current, attempts: attempts, failures: failures)
+    }
+
+    private static func result(
+        _ steps: [UndeletePlanner.Step], _ current: CurrentObjects, attempts: [StorageKey: Int], failures: [StorageKey: String]
+    ) -> ObjectResult {
+        var result = ObjectResult()
+        for step in steps {
+            let key = step.object.key
+            switch step.decision {
+            case .exists:
+                if attempts[key] != nil, let reason = current.conflict(with: step.object) {
+                    result.lost.append(.init(key, .blocked, reason: "it was written, but \(reason)"))
+                    continue
+                }
+                result.present += 1
+                if attempts[key, default: 0] > 1 { result.repaired += 1 }
+            case .skip: result.replaced += 1
+            case .blocked: result.lost.append(ObjectPlan.Item(step))
+            case .write: result.lost.append(.init(key, .blocked, reason: failures[key] ?? "a controller deleted it again"))
+            }
+        }
+        return result
+    }
+
+    /// Stops at the first object that is not written, because the rest was planned on the assumption that it exists.
+    private func write(_ steps: [UndeletePlanner.Step]) async throws -> [(StorageKey, UndeleteWriter.Outcome)] {
+        var outcomes: [(StorageKey, UndeleteWriter.Outcome)] = []
+        let sizes = steps.map { (key: $0.object.key.bytes.count, value: $0.object.size) }
+        for batch in UndeleteWriter.batches(sizes, families: steps.map(\.family)) {
+            try Task.checkCancellation()
+            let keys = steps[batch].map(\.object.key)
+            let values = try await blocking { try self.past.values(of: keys) }
+            let items = zip(values, steps[batch]).map {
+                UndeleteWriter.Item(key: $0.key, value: $0.value, expectedRevision: $1.expectedRevision ?? 0)
+            }
+            outcomes += zip(keys, try await self.writer.write(items, stopsAtFailure: true))
+            if outcomes.last?.1 != .back { break }
+            self.emit(.progress(phase: "Writing", done: Int64(batch.upperBound), total: Int64(steps.count)))
+        }
+        return outcomes
+    }
+
+    private func pause(after seconds: Int) async throws {
+        let total = Int64(self.request.settleSeconds)
+        self.emit(.progress(phase: "Checking for \(total) s that the result lasts", done: Int64(seconds), total: total))
+        if total > 0 { try await self.writer.clock.sleep(for: .seconds(1)) }
+    }
+
+    // MARK: Reverting
+
+    private func revert(_ object: ObjectSummary, _ current: CurrentObjects, _ warnings: [String]) async throws {
+        let old = try await blocking { try self.past.values(of: [object.key])[0] }
+        let now = try await self.live.value(of: object.key)
+        let revert = ObjectRevert(to: old.value, from: now?.value)
+        var plan = self.makePlan(identifiedBy: [old.key, old.value, revert.identity])
+        let obstacle = revert.obstacle ?? current.conflict(with: object)
+        plan.objects = [
+            .init(object.key, obstacle != nil ? .blocked : revert.isNeeded ? .revert : .unchanged, reason: obstacle)
+        ]
+        if plan.writeCount > 0 {
+            plan.differences = revert.differences(showsSecrets: self.request.showsSecrets)
+            plan.warnings = warnings + revert.warnings
+        }
+        guard try self.isApproved(plan, plan.writeCount > 0 ? [object] : []), let now else { return }
+        if plan.writeCount > 0 {
+            let item = UndeleteWriter.Item(key: old.key, value: old.value, lease: now.lease, expectedRevision: now.modRevision)
+            switch try await self.writer.write([item])[0] {
+            case .back: break
+            case .changedMeanwhile: throw RecoveryError(.refused, "", "the object changed while it was written; try again")
+            case .failed(let reason): throw RecoveryError(.disk, "", "the cluster refused the write: \(reason)")
+            }
+        }
+        for second in 0..<self.request.settleSeconds { try await self.pause(after: second) }
+        let final = try await self.writer.retrying { () async throws(EtcdError) in try await self.live.value(of: object.key) }
+        var result = ObjectResult()
+        if let reason = revert.loss(in: final?.value) { result.lost = [.init(object.key, .blocked, reason: reason)] }
+        result.present = 1 - result.lost.count
+        self.emit(.result(report: result))
+    }
+}
+
+extension UndeletePlanner.Step {
+    fileprivate var isBlocked: Bool {
+        if case .blocked = self.decision { true } else { false }
+    }
+
+    /// Nil unless the object is to be written.
+    fileprivate var expectedRevision: Int64? {
+        if case .write(let revision) = self.decision { revision } else { nil }
+    }
+}
+
+extension ObjectPlan.Item {
+    fileprivate init(_ step: UndeletePlanner.Step) {
+        switch step.decision {
+        case .write(let revision): self.init(step.object.key, revision == 0 ? .restore : .cancelDeletion)
+        case .exists: self.init(step.object.key, .unchanged)
+        case .skip(let reason): self.init(step.object.key, .skip, reason: reason)
+        case .blocked(let reason): self.init(step.object.key, .blocked, reason: reason)
+        }
+    }
+}

@@ -1,0 +1,56 @@
+internal import EtcdAPI
+internal import EtcdWire
+internal import Platform
+internal import Testing
+internal import YAML
+
+extension Story {
+    /// Deletes a namespace as Kubernetes does, with a snapshot in the middle and a compaction after each half. Only the backups
+    /// then know where the deletion began.
+    func recoverObjects() async throws {
+        let connection = self.clients.connection()
+        let (namespace, settings) = ("/registry/namespaces/store", "/registry/configmaps/store/settings")
+        func put(_ key: String, _ kind: String, metadata: String = "", body: String = "") async throws -> Int64 {
+            let value = #"{"apiVersion":"v1","kind":"\#(kind)","metadata":{"uid":"\#(key)"\#(metadata)}\#(body)}"#
+            return try await connection.put(PutRequest(key: Array(key.utf8), value: Array(value.utf8))).header.revision
+        }
+        func compact() async throws {
+            let write = try await self.clients.nextWrite()
+            try await self.waitUntilBackedUp(write.acknowledgedAt)
+            _ = try await connection.compact(CompactionRequest(revision: write.revision))
+        }
+        let since = ["--since", SystemClock().now().rfc3339]
+        _ = try await put(namespace, "Namespace")
+        let created = try await put(settings, "ConfigMap", body: #","data":{"mode":"first"}"#)
+        let changed = try await put(settings, "ConfigMap", body: #","data":{"mode":"second"}"#)
+        let began = try await put(namespace, "Namespace", metadata: #","deletionTimestamp":"2026-01-01T00:00:00Z""#)
+        let deleted = try await connection.deleteRange(DeleteRangeRequest(key: Array(settings.utf8))).header.revision
+        try await compact()
+        try await self.quorate("snapshot", Workspace.cluster, "--wait")
+        _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(namespace.utf8)))
+        try await compact()
+
+        let history = ["objects", "history", "cm/settings", "-n", "store", "-o", "json"] + since
+        for text in [try await self.objects(history), try await self.readStore(history, storeFlag: "--from=")] {
+            let json = text[try #require(text.firstIndex(of: "{"))...(try #require(text.lastIndex(of: "}")))]
+            let versions = try Node.read(json: Array(json.utf8))["versions"]?.sequence ?? []
+            try #require(versions.map { $0["revision"] } == [created, changed, deleted].map { .int($0) }, "\(text)")
+            try #require(versions.allSatisfy { $0["time"] != nil } && !text.contains("note:"), "\(text)")
+        }
+
+        let preview = try await self.objects(["objects", "undelete", "ns/store", "--settle", "0"], exitCode: 3)
+        let line = try #require(
+            preview.split(separator: "\n").last { $0.contains("--to-revision \(began - 1) ") }, "\(preview)")
+        let approval = String(line[try #require(line.firstRange(of: "quorate ")).lowerBound...])
+        try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
+        let values = try await self.clients.list().values.mapValues { String(decoding: $0, as: UTF8.self) }
+        try #require(values[settings]?.contains("second") == true && values[namespace]?.contains("deletionTimestamp") == false)
+        // The ledger does not know these keys.
+        for key in [namespace, settings] { _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(key.utf8))) }
+    }
+
+    private func objects(_ arguments: [String], exitCode: Int32 = 0) async throws -> String {
+        let cluster = ["--cluster", "\(Workspace.namespace)/\(Workspace.cluster)"]
+        return try await self.workspace.run(self.deployment.cli + arguments + cluster, exitCode: exitCode)
+    }
+}
