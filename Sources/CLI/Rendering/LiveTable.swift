@@ -4,20 +4,29 @@ package import Resources
 /// What `quorate run` shows on a terminal: every cluster, the members of each, what is being done, and what is not and why.
 package enum LiveTable {
     /// - Parameters:
-    ///   - width: Lines are cut to this many characters.
+    ///   - width: Columns are dropped, and then lines are cut, to fit this many characters.
     ///   - height: With more lines than this the members are left out.
     package static func lines(
         _ clusters: [EtcdCluster], now: Timestamp, style: Style = .plain, width: Int? = nil, height: Int? = nil
     ) -> [String] {
         let clusters = clusters.sorted { $0.metadata.name < $1.metadata.name }
-        guard !clusters.isEmpty else { return ["quorate  \(now)  no clusters: add a spec, or  quorate apply -f FILE"] }
+        // A line that wraps cannot be redrawn in place.
+        let limit = width ?? .max
+        guard !clusters.isEmpty else {
+            let parts = ["quorate  \(now)", "no clusters: add a spec, or  quorate apply -f FILE"]
+            let line = parts.joined(separator: "  ")
+            return line.count < limit ? [line] : parts.map { TextTable.cut($0, to: limit) }
+        }
         let running = clusters.count { $0.status.phase == .running }
-        var head = ["quorate  \(now)  \(Human.count(clusters.count, "cluster")), \(running) running", ""]
-        head += Columns.clusters(clusters, now: now, wide: false).lines(style: style, width: width)
+        var head = [
+            TextTable.cut("quorate  \(now)  \(Human.count(clusters.count, "cluster")), \(running) running", to: limit), "",
+        ]
+        head += Columns.clusters(clusters, now: now, wide: false).fitted(to: width).lines(style: style, width: width)
         let doings = clusters.flatMap { self.doings($0, now: now, style: style, width: width) }
         if !doings.isEmpty { head += [""] + doings }
         let members = clusters.filter { !$0.status.members.isEmpty }.flatMap { cluster in
-            [""] + Columns.members(cluster.status.members, now: now, wide: false).lines(style: style, width: width)
+            let table = Columns.members(cluster.status.members, now: now, wide: false).fitted(to: width)
+            return [""] + table.lines(style: style, width: width)
         }
         if let height, head.count + members.count > height { return head }
         return head + members

@@ -16,6 +16,9 @@ package struct TextTable {
         }
     }
 
+    /// Spaces between two columns.
+    static let gap = 3
+
     package var header: [String]
     package var rows: [[Cell]]
 
@@ -44,7 +47,7 @@ package struct TextTable {
             line += style.paint(text, cell.colour)
             left -= text.count
             guard column < last else { break }
-            let gap = min(max(0, left), widths[column] - text.count + 3)
+            let gap = min(max(0, left), widths[column] - text.count + Self.gap)
             line += String(repeating: " ", count: gap)
             left -= gap
         }
@@ -53,7 +56,7 @@ package struct TextTable {
         return line
     }
 
-    private static func cut(_ text: String, to width: Int) -> String {
+    static func cut(_ text: String, to width: Int) -> String {
         text.count <= width ? text : text.prefix(max(0, width - 1)) + "…"
     }
 }

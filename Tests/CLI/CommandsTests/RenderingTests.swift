@@ -149,6 +149,17 @@ struct RenderingTests {
         #expect(names[3].hasPrefix("a ") && names[4].hasPrefix("b "))
     }
 
+    @Test("A narrow live table keeps the phase and the trouble", arguments: [60, 80, 100], [6, 50])
+    func liveNarrow(width: Int, nameLength: Int) {
+        var cluster = Self.troubled()
+        cluster.metadata.name = String(repeating: "a", count: nameLength)
+        let lines = LiveTable.lines([cluster], now: Samples.now, width: width)
+        #expect(lines[2].hasSuffix("TROUBLE") && lines[3].contains(" Running ") && lines[3].hasSuffix("Backups failing"))
+        #expect(lines.suffix(3).allSatisfy { $0.contains("Ready") && !$0.contains("…") })
+        #expect((lines + LiveTable.lines([], now: Samples.now, width: width)).allSatisfy { $0.count <= width })
+        #expect(LiveTable.lines([cluster], now: Samples.now, width: 300) == LiveTable.lines([cluster], now: Samples.now))
+    }
+
     @Test("A screen draws over what it drew")
     func screen() {
         var screen = Screen()

@@ -254,7 +254,7 @@ private struct Watching {
             let objects = known.sorted { $0.key < $1.key }.map(\.value)
             let table = Object.table(objects, now: self.context.now, wide: self.command.output == .wide)
             let draw = self.context.draw ?? self.context.write
-            return draw(screen.redraw(table.lines(style: terminal.style, width: terminal.width)))
+            return draw(screen.redraw(table.fitted(to: terminal.width).lines(style: terminal.style, width: terminal.width)))
         }
         // Whatever is written from here on must not be drawn over later.
         screen = Screen()
