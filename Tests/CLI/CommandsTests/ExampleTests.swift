@@ -40,6 +40,11 @@ struct ExampleTests {
         }
     }
 
+    @Test("The help of member lists its flags, although the argument parser does not know them")
+    func memberFlags() {
+        #expect(Quorate.helpMessage(for: MemberCommand.self, columns: 80).contains("--initial-cluster-state STATE"))
+    }
+
     @Test("The commands in the README's code blocks are accepted")
     func readme() {
         let parts = TemporaryDirectory.readText(Repository.path("README.md")).split(separator: "```")

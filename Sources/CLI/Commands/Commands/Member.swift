@@ -33,7 +33,9 @@ struct MemberCommand: AsyncParsableCommand {
             """)
 
     @Argument(
-        parsing: .captureForPassthrough, help: "etcd's flags, such as --name a --data-dir ./a.etcd.", completion: .file())
+        parsing: .captureForPassthrough,
+        help: ArgumentHelp("etcd's flags, such as --name a --data-dir ./a.etcd.", discussion: MemberSettings.help),
+        completion: .file())
     var flags: [String] = []
 
     func run() async throws {
