@@ -193,6 +193,28 @@ struct CommandLineTests {
         #expect(RestoreSource.uri(of: "c").hasPrefix("file:///"))
     }
 
+    @Test(
+        "A file without objects is an error by itself, and a warning among others",
+        arguments: ["", " \n", "# comment\n", "---\n", "---\n# comment\n---\n", "\u{FEFF}"])
+    func emptySpec(text: String) throws {
+        let directory = try TemporaryDirectory()
+        defer { withExtendedLifetime(directory) {} }
+        let empty = "\(directory.path)/empty.yaml"
+        func write(_ text: String, to path: String) throws {
+            let file = try RealDisk().open(path, .create)
+            try file.write(Array(text.utf8), at: 0)
+            try file.close()
+        }
+        try write(text, to: empty)
+        for path in [empty, directory.path] { #expect(Validate.summary(of: ManifestFiles.read([path])) == "1 error in 1 file") }
+        try write(Samples.manifest, to: "\(directory.path)/orders.yaml")
+        let read = ManifestFiles.read([directory.path])
+        #expect(read.errors == [] && read.objects.count == 1)
+        #expect(read.warnings == ["\(empty): contains no objects, and is skipped"])
+        try write("apiVersion: v1\nkind: List\nitems: []\n", to: "\(directory.path)/list.yaml")
+        #expect(ManifestFiles.read(["\(directory.path)/list.yaml"]).errors == [])
+    }
+
     @Test("validate counts files, objects and errors; a file that is not there is one")
     func validate() throws {
         let good = try TemporaryFile(Samples.manifest)

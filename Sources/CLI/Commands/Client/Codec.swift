@@ -80,6 +80,10 @@ enum Codec {
         read.errors += reading.errors.map(\.description)
         read.warnings += reading.warnings.map(\.description)
         read.documents += reading.documents
+        // A list without items, as `get -o yaml` may print, is not an empty file.
+        if reading.errors.isEmpty, reading.resources.isEmpty, Node.read(yaml: bytes).allSatisfy({ $0.root?.isNull ?? true }) {
+            read.emptyFiles.append(file)
+        }
         if reading.errors.isEmpty {
             read.objects += reading.resources.map { $0.resource.object }
         }

@@ -43,6 +43,8 @@ struct ManifestFiles {
     var warnings: [String] = []
     /// How many files were read.
     var count = 0
+    /// The files without content, such as those with only comments.
+    var emptyFiles: [String] = []
 
     /// - Parameter knowsZone: Whether there is a time zone of that name; nil when it is not to be looked at.
     static func read(_ paths: [String], knowsZone: ((String) -> Bool)? = nil) -> ManifestFiles {
@@ -58,6 +60,12 @@ struct ManifestFiles {
             } catch {
                 read.errors.append(error.message)
             }
+        }
+        // An empty file among others may be a placeholder, or a spec that is commented out.
+        if read.emptyFiles.count == read.count {
+            read.errors += read.emptyFiles.map { "\($0): contains no objects; expected apiVersion, kind, metadata and spec" }
+        } else {
+            read.warnings += read.emptyFiles.map { "\($0): contains no objects, and is skipped" }
         }
         let collisions = Manifest.collisions(read.documents)
         read.errors += collisions.map(\.error.description)
