@@ -17,7 +17,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Domain", "Platform YAML"),
         Module("HelperPrograms"),
         Module("HTTPClients", "Platform AsyncHTTPClient NIOCore"),
-        Module("Certificates", "Platform Crypto CryptoExtras NIOCore NIOSSL NIOTLS SwiftASN1 X509"),
+        Module("Certificates", "Platform Crypto CryptoExtras NIOCore NIOPosix NIOSSL NIOTLS SwiftASN1 X509"),
         Module("HTTPServer", "Certificates Digests Platform NIOCore NIOHPACK NIOHTTP1 NIOPosix NIOSSL NIOWebSocket"),
     ],
     "Etcd": [
@@ -124,7 +124,7 @@ let sources: KeyValuePairs<String, [Module]> = [
 /// Test targets, and the modules that they share.
 let tests: KeyValuePairs<String, [Module]> = [
     "Base": [
-        Module("CertificatesTests", "Certificates Platform"),
+        Module("CertificatesTests", "Certificates Platform NIOCore NIOSSL"),
         Module("CodecsTests", "Codecs Platform TestSupport"),
         Module("DigestsTests", "Digests"),
         Module("DomainTests", "Domain Platform"),

@@ -96,12 +96,13 @@ struct HTTPS3Transport: S3Transport {
             return error.connectionErrors.first.map { Self.reason($0.error, limit) } ?? "its name cannot be resolved"
         case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
         case let error as HTTPClientError where error == .deadlineExceeded: return "no response within \(limit)"
-        case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
+        case let error as HTTPClientError where [.connectTimeout, .tlsHandshakeTimeout].contains(error):
+            return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
         case is ResponseReader.TooLarge: return "it sent more than was requested"
         default:
             let text = "\(error)"
-            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return text }
+            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return ConnectionFailure.reason(error) ?? text }
             return "its certificate is not signed by a trusted CA; set caSecret, caFile or AWS_CA_BUNDLE"
         }
     }

@@ -123,7 +123,7 @@ extension Alert {
                 + " unless on (namespace, cluster) "
                 + Self.archiveBehind("min_over_time(quorate_backup_archive_lag_seconds[6m])"),
             minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
-            advice: "Fix the backup store, then take a snapshot.", part: "BackupReady"),
+            advice: "Fix the cause that the BackupReady condition names, then take a snapshot.", part: "BackupReady"),
         Alert(
             "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",

@@ -1,3 +1,4 @@
+internal import Certificates
 internal import EtcdAPI
 internal import EtcdWire
 internal import GRPCCore
@@ -41,7 +42,7 @@ struct CallFailure: Error {
             self.error = EtcdError(.internal, "\(endpoint): \(error)")
         default:
             self.isConnectionLost = true
-            self.error = EtcdError(.unavailable, "\(endpoint): \(error)", isUnsent: isUnsent)
+            self.error = EtcdError(.unavailable, "\(endpoint): \(Self.rootCause(of: error))", isUnsent: isUnsent)
         }
     }
 
@@ -69,6 +70,12 @@ struct CallFailure: Error {
             let tenths = max(1, (timeout / .milliseconds(100)).rounded())
             return "no answer within \(tenths / 10) seconds"
         }
-        return error.cause.map { "\($0)" } ?? error.message
+        return self.rootCause(of: error)
+    }
+
+    /// gRPC wraps a connection's error once for each layer that it passes.
+    private static func rootCause(of error: any Error) -> String {
+        guard let error = error as? RPCError else { return ConnectionFailure.reason(error) ?? "\(error)" }
+        return error.cause.map(self.rootCause) ?? error.message
     }
 }

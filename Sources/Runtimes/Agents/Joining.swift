@@ -209,7 +209,10 @@ private struct JoinClient {
             let response = try await self.http.execute(request: request, deadline: .now() + .seconds(30)).get()
             return (response.status.code, response.body.map { Array($0.readableBytesView) } ?? [])
         } catch {
-            throw RuntimeError(.unreachable, "the controller at \(self.controller) does not respond: \(error)")
+            throw RuntimeError(
+                .unreachable,
+                "the controller at \(self.controller) does not respond: \(AgentClient.reason(error)); check that it is "
+                    + "reachable, and runs with --join-listen")
         }
     }
 }

@@ -1,11 +1,14 @@
+import Backups
 import Platform
 import Resources
 import Runtimes
 import Testing
+import WriteAheadLog
 
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import WALArchive
 
 @Suite("A short silence says nothing, and a long one is told of once")
 struct ReachabilityTests {
@@ -51,6 +54,25 @@ struct ReachabilityTests {
         #expect(play.run { Self.condition("Quorate", $0.status)?.status == .false })
         #expect(play.now - start >= .seconds(3) && play.now - start <= .seconds(5))
         #expect(Self.condition("Available", play.status)?.status == .false)
+    }
+
+    @Test("An archive failure is blamed on a host only if the WAL there is unreachable", arguments: [5, 113], [false, true])
+    func archiveSource(code: Int32, isInWAL: Bool) throws {
+        var input = Self.settled().input
+        input.cluster.spec.backup = BackupSpec()
+        input.cluster.spec.backup?.archive = ArchiveSpec()
+        let member = try #require(input.observed.processes.first { $0.place.host == "a" }?.place)
+        let path = isInWAL ? "\(member.dataDirectory)/member/wal" : "/backups/archive"
+        let cause = WALError(DiskError(operation: "read", path: path, code: code, reason: "failed"))
+        let error = #expect(throws: ArchiveError.self) { try ArchiveError.wrapping { () throws -> Void in throw cause } }
+        let start = LogPosition(index: 0, term: 0)
+        input.observed.archive = ArchiveObservation(base: start, position: start, clusterID: "", openedAt: input.now)
+        input.observed.archive?.failure = error?.message
+        input.observed.archive?.unreachablePath = error?.unreachablePath
+        let condition = try #require(Self.condition("BackupReady", decide(input).status))
+        let isHostLost = code == 113 && isInWAL
+        #expect(condition.reason == (isHostLost ? "ArchiveSourceUnreachable" : "ArchiveFailed"))
+        #expect(condition.message.contains("its host a does not respond. Check that the host") == isHostLost)
     }
 
     @Test("Where too few members run, quorum is lost at once")

@@ -19,7 +19,7 @@ struct FailureTests {
         for _ in 1...2 {
             let error = await #expect(throws: EtcdError.self) { try await connection.put(Self.put) }
             #expect(error?.code == .unavailable && error?.mayHaveHappened == false, "\(String(describing: error))")
-            #expect(urls.contains { error?.message.hasPrefix($0) == true }, "\(String(describing: error))")
+            #expect(urls.contains { error?.message == "\($0): Connection refused" }, "\(String(describing: error))")
         }
         await expectError(.unavailable) { _ = try await connection.status() }
         await expectError(.unavailable) { try await connection.watch(WatchCreateRequest(key: [1])) { _ in } }

@@ -195,7 +195,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No snapshot is taken, or the backup store cannot be read."
-      description: "Fix the backup store, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      description: "Fix the cause that the BackupReady condition names, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#backupready"
   - alert: EtcdBackupDamaged
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1"

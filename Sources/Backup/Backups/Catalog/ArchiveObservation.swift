@@ -28,6 +28,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var began: String?
     /// Why archiving is interrupted now.
     public var failure: String?
+    /// The path that cannot be accessed because its host is unreachable, if that is the cause of ``failure``.
+    package var unreachablePath: String?
     /// What the watch stream reported and the archive lacks.
     public var disagreement: String?
     /// The revision that ``disagreement`` is about. A snapshot at or after it makes up for it.

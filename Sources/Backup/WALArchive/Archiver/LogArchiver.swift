@@ -394,10 +394,18 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
     public var message: String
     /// Whether another controller writes this archive, or the one of this machine is not what the store has.
     public var isConflict: Bool
+    /// The path that could not be accessed because its host is unreachable, if that is the cause.
+    var unreachablePath: String?
 
     public init(_ message: String, isConflict: Bool = false) {
         self.message = message
         self.isConflict = isConflict
+    }
+
+    private init(_ message: String, cause: DiskError?) {
+        self.init(message)
+        // EHOSTUNREACH
+        if let cause, cause.code == 113 { self.unreachablePath = cause.path }
     }
 
     public var description: String { self.message }
@@ -409,11 +417,11 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
         } catch let error as ArchiveError {
             throw error
         } catch let error as WALError {
-            throw ArchiveError(error.description)
+            throw ArchiveError(error.description, cause: error.cause)
         } catch let error as BackupError {
             throw ArchiveError(error.message)
         } catch {
-            throw ArchiveError("\(error)")
+            throw ArchiveError("\(error)", cause: error as? DiskError)
         }
     }
 }

@@ -141,7 +141,7 @@ actor LogArchiveFollower {
             try self.requireOwnership()
             return self.finishRound(try self.archiver.round(following: self.source.log, commit: self.source.commit, now: now))
         } catch {
-            return self.failRound(error.message)
+            return self.failRound(error.message, unreachablePath: error.unreachablePath)
         }
     }
 
@@ -165,13 +165,14 @@ actor LogArchiveFollower {
         return progress.position.index < progress.commit ? .zero : self.pause
     }
 
-    private func failRound(_ message: String?) -> Duration {
+    private func failRound(_ message: String?, unreachablePath: String? = nil) -> Duration {
         self.writing.withLock { $0 = nil }
         if self.local == nil {
             let nowhere = LogPosition(index: 0, term: 0)
             self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: self.now)
         }
         self.local?.failure = message
+        self.local?.unreachablePath = unreachablePath
         return max(self.pause, .seconds(1))
     }
 

@@ -89,6 +89,7 @@ struct SentArchiveState: Sendable {
             let nowhere = LogPosition(index: 0, term: 0)
             seen = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: now)
             seen.failure = local?.failure
+            seen.unreachablePath = local?.unreachablePath
             seen.disagreement = local?.disagreement
             seen.disagreementRevision = local?.disagreementRevision ?? .max
         }

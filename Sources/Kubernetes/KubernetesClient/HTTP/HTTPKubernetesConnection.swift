@@ -125,13 +125,14 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
         case let error as HTTPClientError where error == .cancelled: return "the request was cancelled"
         case let error as HTTPClientError where error == .deadlineExceeded: return "the request timed out"
-        case let error as HTTPClientError where error == .connectTimeout: return "no connection within 10 seconds"
+        case let error as HTTPClientError where [.connectTimeout, .tlsHandshakeTimeout].contains(error):
+            return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return "its certificate is for other hosts; tls-server-name in the kubeconfig can name one of them"
         default:
             let text = "\(error)"
-            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return HandshakeFailure.reason(error) ?? text }
+            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return ConnectionFailure.reason(error) ?? text }
             return "its certificate has expired, or was not issued by the CA that the credentials name"
         }
     }

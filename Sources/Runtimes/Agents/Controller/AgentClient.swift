@@ -1,8 +1,7 @@
 internal import AsyncHTTPClient
-internal import Glibc
+internal import Certificates
 internal import NIOCore
 internal import NIOHTTP1
-internal import NIOPosix
 internal import NIOSSL
 package import Runtimes
 
@@ -87,17 +86,19 @@ package struct AgentClient: AgentCalls {
 
     private func explain(_ error: any Error) -> RuntimeError {
         if let error = error as? RuntimeError { return error }
-        return RuntimeError(.unreachable, "the agent at \(self.address) does not respond: \(Self.reason(error))")
+        return RuntimeError(
+            .unreachable,
+            "the agent at \(self.address) does not respond: \(Self.reason(error)); check that it is running and reachable")
     }
 
-    private static func reason(_ error: any Error) -> String {
-        switch error {
-        case let error as NIOConnectionError:
-            error.connectionErrors.first.map { Self.reason($0.error) } ?? "\(error.host) is unknown"
-        case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
-        case let error as HTTPClientError where [.connectTimeout, .deadlineExceeded].contains(error): "the request timed out"
-        case let error as HTTPClientError where error == .remoteConnectionClosed: "it closed the connection"
-        default: "\(error)"
+    /// Why a request between a controller and an agent got no response.
+    static func reason(_ error: any Error) -> String {
+        switch error as? HTTPClientError {
+        case .connectTimeout?, .tlsHandshakeTimeout?, .getConnectionFromPoolTimeout?, .deadlineExceeded?:
+            "the request timed out"
+        case .remoteConnectionClosed?: "it closed the connection"
+        case .cancelled?, .alreadyShutdown?: "the request was cancelled"
+        default: ConnectionFailure.reason(error) ?? "\(error)"
         }
     }
 }

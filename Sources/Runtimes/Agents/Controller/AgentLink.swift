@@ -221,7 +221,7 @@ package struct AgentLink: Sendable {
         do throws(RuntimeError) {
             return try self.client.wait(AgentRequest(term: self.term, cluster: cluster, call: call), as: type)
         } catch {
-            throw .unread(place, error.message)
+            throw error.code == .unreachable ? .unreachable(place, error.message) : .unread(place, error.message)
         }
     }
 }
@@ -230,6 +230,11 @@ extension DiskError {
     /// A file elsewhere could not be read.
     package static func unread(_ place: HostPath, _ reason: String) -> DiskError {
         DiskError(operation: "read", path: "\(place)", code: 5, reason: reason)
+    }
+
+    /// A file could not be read because the agent that serves it does not respond. The code is `EHOSTUNREACH`.
+    static func unreachable(_ place: HostPath, _ reason: String) -> DiskError {
+        DiskError(operation: "read", path: "\(place)", code: 113, reason: reason)
     }
 }
 

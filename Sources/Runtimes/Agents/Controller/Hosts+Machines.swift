@@ -170,7 +170,7 @@ extension Hosts: RemoteFiles {
         let (failure, cluster) = self.state.withLock { state in
             (state.machines[place.host]?.failure, place.cluster.flatMap { state.clusters[$0] })
         }
-        if let failure { throw .unread(place, failure) }
+        if let failure { throw .unreachable(place, failure) }
         guard let cluster, let link = try? self.link(to: place.host) else {
             throw .unread(place, "\(place.host) is not known to have it")
         }

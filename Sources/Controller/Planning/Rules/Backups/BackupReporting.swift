@@ -4,6 +4,7 @@ internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 extension BackupRules {
     /// Tells how old the oldest snapshot is, and when one was last verified. While their store cannot be read, what was told
@@ -138,7 +139,7 @@ extension RuleContext {
         }
         // A restore moves the WAL aside that the old cluster's archiver was reading.
         let isSuperseded = self.operation?.type == .restore && !["", self.status.currentTimeline].contains(archive.clusterID)
-        if let failure = archive.failure, !isSuperseded { return ("ArchiveFailed", failure) }
+        if let failure = archive.failure, !isSuperseded { return self.sourceProblem(of: archive) ?? ("ArchiveFailed", failure) }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
             return (
                 "ArchiveBehind", "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
@@ -157,6 +158,20 @@ extension RuleContext {
             return ("ArchiveInterrupted", "\(began). Point-in-time recovery resumes with the next snapshot.")
         }
         return nil
+    }
+
+    /// The reason and message for an archive that fails because a member's host or pod is unreachable, and not its store.
+    private func sourceProblem(of archive: ArchiveObservation) -> (reason: String, message: String)? {
+        guard let path = archive.unreachablePath,
+            let member = self.input.observed.processes.first(where: { path.hasPrefix("\($0.place.dataDirectory)/") })?.place,
+            member.host != nil || self.runtime.choosesNodes
+        else { return nil }
+        let subject = self.runtime.choosesNodes ? "the pod and its node" : "the host and its agent"
+        return (
+            "ArchiveSourceUnreachable",
+            "The WAL of \(member.name) cannot be archived: \(self.unreachable(member.host ?? "")). Check that \(subject) are "
+                + "running and reachable. Archiving resumes automatically."
+        )
     }
 
     /// Limits a time mark to when the store is known to have every committed write. A mark dates the entries before it, but
