@@ -1,4 +1,5 @@
 internal import AsyncHTTPClient
+internal import Certificates
 internal import ControllerService
 internal import Domain
 internal import Glibc
@@ -163,9 +164,21 @@ struct ControllerClient: Sendable {
             .failed,
             """
             cannot reach the controller at \(self.address): \(self.reason(error))
-              To start one:           quorate run SPEC… --data-dir DIR
+              \(Self.remedy(for: error, at: self.address))
               To use another address: --server ADDRESS, or set QUORATE_SERVER
             """)
+    }
+
+    /// What to do about a failed request. Starting a controller is not advised if the error suggests that one is running.
+    static func remedy(for error: any Error, at address: ServerAddress) -> String {
+        let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
+        let code = (cause as? IOError)?.errnoCode
+        if code == EACCES || code == EPERM, address.base.hasPrefix("http+unix://") {
+            return "To get access:          run this command with sudo, or as the controller's user"
+        }
+        return code == ENOENT || code == ECONNREFUSED
+            ? "To start one:           quorate run SPEC… --data-dir DIR"
+            : "To find the cause:      check the address, and the controller's log"
     }
 
     private func reason(_ error: any Error) -> String {
@@ -178,7 +191,9 @@ struct ControllerClient: Sendable {
         case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
         case let error as HTTPClientError where error == .connectTimeout: "no response within 5 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: self.closed
-        default: "\(error)"
+        case let error as HTTPClientError where [.deadlineExceeded, .tlsHandshakeTimeout].contains(error):
+            "the request timed out"
+        default: ConnectionFailure.reason(error) ?? "\(error)"
         }
     }
 

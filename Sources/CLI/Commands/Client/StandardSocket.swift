@@ -42,14 +42,17 @@ struct StandardSocket {
         return "unix:\(path)"
     }
 
-    /// Where a controller is that this user can reach; the place where one would listen if there is none.
-    func toAsk() -> String {
+    /// Where a controller is that this user can reach. Without one, it is the system service's socket if access to that is
+    /// denied, so that the error says so, and otherwise the place where a controller would listen.
+    /// - Parameter accessError: The `errno` of accessing a path, or 0.
+    func toAsk(accessError: (String) -> Int32 = { unsafe access($0, R_OK | W_OK) == 0 ? 0 : errno }) -> String {
         let found = self.paths.first { path in
             // Who else could have put a socket there would be told all that is asked.
             if path == Self.socket(self.lastResort), !self.isLastResortClosed { return false }
-            return unsafe access(path, R_OK | W_OK) == 0
+            return accessError(path) == 0
         }
-        return "unix:\(found ?? self.preferred)"
+        let system = Self.socket("\(self.run)/quorate")
+        return "unix:\(found ?? (accessError(system) == EACCES ? system : self.preferred))"
     }
 
     private var directories: [String] {
