@@ -36,8 +36,8 @@ extension EtcdClusterSpec: Fielded {
         list.field("paused", &self.paused, .bool, "While true, the controller observes the cluster and changes nothing.")
         list.field(
             "deletionPolicy", &self.deletionPolicy, .choice,
-            "What happens to the members' data when the cluster is deleted. Retain keeps it, and "
-                + "SnapshotThenDelete takes a final snapshot first.")
+            "What happens to the members' data when the cluster is deleted. Retain keeps it, Delete removes it, and "
+                + "SnapshotThenDelete removes it after a final snapshot.")
         self.checkExternal(&list)
         list.rule(
             "runtime", "tls",
