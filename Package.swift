@@ -227,7 +227,7 @@ let tests: KeyValuePairs<String, [Module]> = [
 
 let cTargets: [Target] = [
     .target(name: "CPlatform", path: "Sources/Base/CPlatform", linkerSettings: [.linkedLibrary("crypt")]),
-    .target(name: "CPages", path: "Sources/CLI/CPages", exclude: ["report.html", "dashboard.html"]),
+    .target(name: "CPages", path: "Sources/CLI/CPages", exclude: ["common.css", "common.js", "dashboard", "report.html"]),
     .systemLibrary(name: "CLibYAML", path: "Sources/Base/CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/Base/CMalloc"),
     .systemLibrary(name: "CSQLite", path: "Sources/Base/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),

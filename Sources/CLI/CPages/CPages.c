@@ -1,16 +1,44 @@
 #include "CPages.h"
 
-// Pages are files that tools and browsers can open, and the program holds them: clang 19 and later has C23's #embed.
+// Clang 19 and later has C23's #embed, so the pages need no build step.
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
-static const unsigned char report[] = {
-#embed "report.html"
-};
-const unsigned long quorate_report_page_size = sizeof report;
-const unsigned char *quorate_report_page_bytes(void) { return report; }
+const unsigned char *quorate_common_style(void) {
+    static const unsigned char text[] = {
+#embed "common.css" suffix(,)
+        0};
+    return text;
+}
 
-static const unsigned char dashboard[] = {
-#embed "dashboard.html"
-};
-const unsigned long quorate_dashboard_page_size = sizeof dashboard;
-const unsigned char *quorate_dashboard_page_bytes(void) { return dashboard; }
+const unsigned char *quorate_common_script(void) {
+    static const unsigned char text[] = {
+#embed "common.js" suffix(,)
+        0};
+    return text;
+}
+
+const unsigned char *quorate_report_page(void) {
+    static const unsigned char text[] = {
+#embed "report.html" suffix(,)
+        0};
+    return text;
+}
+
+const unsigned char *quorate_dashboard_page(void) {
+    static const unsigned char text[] = {
+#embed "dashboard/index.html" suffix(,)
+        0};
+    return text;
+}
+
+const unsigned char *quorate_dashboard_script(void) {
+    static const unsigned char text[] = {
+#embed "dashboard/format.js" suffix(,)
+#embed "dashboard/client.js" suffix(,)
+#embed "dashboard/health.js" suffix(,)
+#embed "dashboard/charts.js" suffix(,)
+#embed "dashboard/cluster.js" suffix(,)
+#embed "dashboard/main.js" suffix(,)
+        0};
+    return text;
+}

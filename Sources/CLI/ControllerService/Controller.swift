@@ -72,7 +72,7 @@ package enum Controller {
             APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(ObjectReader(memory.client), observer, files, clock, options, drills, archives: everywhere),
-                authorities: authorities, undeleter: executor, objects: executor,
+                authorities: authorities, undeleter: executor, objects: executor, trends: controller.trends,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
                 joinCommand: self.joinCommand(options, machines), disk: members, logger: log,

@@ -19,16 +19,19 @@ struct API: Sendable {
     let planner: any PlanProvider
     /// Nil where no cluster runs.
     let objects: (any ObjectService)?
+    private let trends: @Sendable (EtcdCluster) -> TrendReport
 
     init(
         store: any StoreClient, clock: any WallClock, metrics: MetricsRegistry, planner: any PlanProvider,
         authorities: any CertificateAuthorities = NoAuthorities(), undeleter: any KeyUndeleter = NoUndeleter(),
-        objects: (any ObjectService)? = nil, readiness: @escaping @Sendable () async -> [String],
+        objects: (any ObjectService)? = nil, trends: @escaping @Sendable (EtcdCluster) -> TrendReport = { _ in .blank },
+        readiness: @escaping @Sendable () async -> [String],
         version: String, joinCommand: (@Sendable () async throws -> String)? = nil, disk: any Disk = RealDisk(), logger: Logger
     ) {
         self.joinCommand = joinCommand
         self.planner = planner
         self.objects = objects
+        self.trends = trends
         let listing = Listing(store: store, clock: clock, logger: logger)
         self.listing = listing
         self.clusters = ResourceRules(objects: ObjectReader(store), clock: clock)
@@ -125,7 +128,12 @@ struct API: Sendable {
         if rest[0] == EtcdCluster.plural, target.subresource == "plan" {
             return try await self.plan(request, target, by: endpoint)
         }
-        if rest[0] == EtcdCluster.plural, target.subresource == "backups" { return try await self.backups(request, target) }
+        if rest[0] == EtcdCluster.plural, target.subresource == "backups" {
+            return try await self.report(request, target) { try await self.planner.backups(of: $0).document }
+        }
+        if rest[0] == EtcdCluster.plural, target.subresource == "trends" {
+            return try await self.report(request, target) { self.trends($0).document }
+        }
         if rest[0] == EtcdCluster.plural, target.subresource == "objects" { return try await self.objects(request, target) }
         if rest[0] == EtcdCluster.plural, target.subresource == "log" {
             return try await self.logs.respond(to: request, target)

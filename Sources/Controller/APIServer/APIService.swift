@@ -8,6 +8,7 @@ internal import NIOCore
 internal import NIOPosix
 package import Operator
 package import Platform
+package import Resources
 public import ServiceLifecycle
 
 /// Serves the controller's HTTP API, which follows Kubernetes' conventions, with metrics and health endpoints.
@@ -37,16 +38,16 @@ public struct APIService: Service {
     package init(
         store: any StoreClient, clock: any WallClock = SystemClock(), metrics: MetricsRegistry, planner: any PlanProvider,
         authorities: any CertificateAuthorities = NoAuthorities(), undeleter: any KeyUndeleter = NoUndeleter(),
-        objects: (any ObjectService)? = nil, readiness: @escaping @Sendable () async -> [String],
+        objects: (any ObjectService)? = nil, trends: @escaping @Sendable (EtcdCluster) -> TrendReport = { _ in .blank },
+        readiness: @escaping @Sendable () async -> [String],
         listen: ListenAddress, security: ServerSecurity? = nil, key: String? = nil, version: String = "0",
         joinCommand: (@Sendable () async throws -> String)? = nil, disk: any Disk = RealDisk(), logger: Logger,
         onRunning: @escaping @Sendable (ListenAddress) -> Void = { _ in }
     ) {
         let api = API(
             store: store, clock: clock, metrics: metrics, planner: planner, authorities: authorities,
-            undeleter: undeleter, objects: objects, readiness: readiness, version: version, joinCommand: joinCommand,
-            disk: disk,
-            logger: logger)
+            undeleter: undeleter, objects: objects, trends: trends, readiness: readiness, version: version,
+            joinCommand: joinCommand, disk: disk, logger: logger)
         self.responder = Responder(api: api, listen: listen, key: key)
         self.listen = listen
         self.security = security

@@ -42,6 +42,9 @@ public final class ClusterController: Sendable {
         self.log = log
     }
 
+    /// The last hour of a cluster. It has no samples unless this controller leads.
+    package func trends(of cluster: EtcdCluster) -> TrendReport { self.clusterMetrics.trends(of: cluster) }
+
     /// Leads for one term; returns when the task is cancelled.
     /// - Parameter beside: What else is done while leading, with a store that writes under the same fence.
     public func lead(_ term: Leadership, beside: @escaping @Sendable (ObjectStore) async -> Void) async {

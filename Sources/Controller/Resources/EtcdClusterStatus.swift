@@ -102,6 +102,8 @@ public struct MemberStatus: Sendable, Hashable {
     public var peerURL = ""
     /// The machine that it is on; empty for the controller's own.
     public var host = ""
+    /// The zone of its host or node; nil if that has no such label.
+    package var zone: String?
     public var pid: Int32?
     public var dataDirectory = ""
     /// Whether its host or pod does not respond.

@@ -27,6 +27,14 @@ public struct Trouble: Sendable, Hashable {
         self.isGrave = isGrave
         self.begins = begins
     }
+
+    /// The remedy's text and its command. A blocked action has no command to copy, because its text can come from a spec.
+    package var remedyParts: (advice: String, command: String?) {
+        guard self.urgency <= Alarm.all.count, let start = self.remedy.ranges(of: ": ").last?.upperBound,
+            ["quorate ", "etcdctl ", "kubectl "].contains(where: self.remedy[start...].hasPrefix)
+        else { return (self.remedy, nil) }
+        return (String(self.remedy[..<start]), String(self.remedy[start...]))
+    }
 }
 
 extension EtcdCluster {
@@ -268,11 +276,11 @@ private struct Alarm: Sendable {
             remedy: { name, condition in
                 switch condition.reason {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
-                case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost": ""
+                case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable": ""
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
                 case "ArchiveBehind": "Check whether the backup store is full or slow."
                 case "SnapshotOverdue": "See what it is waiting for: quorate plan \(name)"
-                default: "Fix the backup store, then take a snapshot: quorate snapshot \(name)"
+                default: "Fix the cause, then take a snapshot: quorate snapshot \(name)"
                 }
             }),
         Alarm(

@@ -14,7 +14,7 @@ internal import YAML
 struct DashboardTests {
     private static let clusters = "/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters"
 
-    private static func list(_ items: [[UInt8]]) -> FakeAnswer {
+    static func list(_ items: [[UInt8]]) -> FakeAnswer {
         let items = items.map { String(decoding: $0, as: UTF8.self) }.joined(separator: ",")
         return .ok(#"{"kind":"List","metadata":{"resourceVersion":"7"},"items":[\#(items)]}"#)
     }
@@ -31,12 +31,13 @@ struct DashboardTests {
     }
 
     /// Runs `quorate dashboard`, and gives the address that it prints.
-    private static func run(
-        _ response: @escaping FakeController.Answer, _ body: (FakeController, _ url: String) async throws -> Void
+    static func run(
+        options: [String] = [], _ response: @escaping FakeController.Answer,
+        _ body: (FakeController, _ url: String) async throws -> Void
     ) async throws {
         try await FakeController.run(response) { controller, address in
             let recorder = Recorder()
-            let command = Task { await recorder.run(["dashboard"], at: address) }
+            let command = Task { await recorder.run(["dashboard"] + options, at: address) }
             defer { command.cancel() }
             let url = try await poll("an address is printed") {
                 recorder.out.split(separator: "\n").first
@@ -157,8 +158,8 @@ struct DashboardTests {
     func ranks() throws {
         let lost = Self.cluster("c", [("BackupReady", .false, "SnapshotFailed"), ("Quorate", .false, "QuorumLost")])
         let text = String(decoding: lost, as: UTF8.self)
-        let list = try Codec.node(RankedClusters.list(Array(#"{"kind":"List","items":[\#(text)]}"#.utf8)))
-        let changed = try Codec.node(RankedClusters.change(Array(#"{"type":"MODIFIED","object":\#(text)}"#.utf8)))
+        let list = try Codec.node(RankedClusters().list(Array(#"{"kind":"List","items":[\#(text)]}"#.utf8)))
+        let changed = try Codec.node(RankedClusters().change(Array(#"{"type":"MODIFIED","object":\#(text)}"#.utf8)))
         for cluster in [list["items"]?[0], changed["object"]] {
             let troubles = cluster?["troubles"]?.sequence ?? []
             #expect(troubles.map { $0["what"]?.string } == ["No quorum", "Backups failing"])
@@ -166,24 +167,9 @@ struct DashboardTests {
             #expect(cluster?["metadata"]?["name"]?.string == "c" && cluster?["status"]?["leader"]?.string == "orders-1")
         }
         let line = Array(#"{"type":"DELETED","object":{}}"#.utf8)
-        #expect(try RankedClusters.change(line) == line)
-        let strange = try Codec.node(RankedClusters.list(Array(#"{"items":[{"kind":"EtcdCluster"}]}"#.utf8)))
+        #expect(try RankedClusters().change(line) == line)
+        let strange = try Codec.node(RankedClusters().list(Array(#"{"items":[{"kind":"EtcdCluster"}]}"#.utf8)))
         #expect(strange["items"]?[0]?["troubles"]?[0]?["what"]?.string == "Unknown health")
-    }
-
-    @Test("A browser shows a cluster, and what is wrong with it", .enabled(if: Browser.path != nil, "no chromium is installed"))
-    func draws() async throws {
-        var cluster = Samples.growing()
-        cluster.status.operation = nil
-        let json = cluster.json()
-        try await Self.run { request in
-            request.path == Self.clusters ? Self.list([json]) : Self.list([])
-        } _: { _, url in
-            let page = try await Browser.elements(of: url)
-            for text in ["● Live, 1 cluster", "Needs attention: 1", "3 of 5", "Defragment orders-2", "http://127.0.0.1:40002"] {
-                #expect(page.contains(text), "\(text)")
-            }
-        }
     }
 
     /// A cluster with these conditions: type, status and reason; the message is the reason too.
@@ -199,7 +185,7 @@ struct DashboardTests {
 
     @Test(
         "Nobody is alarmed by what is well, changes, is advised, or is new to the page",
-        .enabled(if: Browser.path != nil, "no chromium is installed"))
+        .enabled(if: Browser.isEnabled, "no chromium is installed"))
     func isCalm() async throws {
         let well = Self.cluster(
             "well",
@@ -212,6 +198,7 @@ struct DashboardTests {
         let advised = Self.cluster(
             "advised",
             [
+                ("Available", .true, "QuorumAvailable"),
                 ("UpdateAdvised", .true, "EtcdMayLoseEntries"), ("CertificateExpiry", .false, "Valid"),
                 ("AllMembersUpdated", .false, "NotAllMembersUpdated"), ("AddedLater", .false, "One"),
                 ("AddedToo", .true, "Two"),
@@ -220,13 +207,13 @@ struct DashboardTests {
             request.path == Self.clusters ? Self.list([well, advised]) : Self.list([])
         } _: { _, url in
             let page = try await Browser.elements(of: url)
-            for text in ["Needs attention: 0", "Well: 2", "update advised"] { #expect(page.contains(text), "\(text)") }
+            for text in ["2 clusters without known problems", "Update advised"] { #expect(page.contains(text), "\(text)") }
         }
     }
 
     @Test(
         "Troubles come with what to do, the most urgent first",
-        .enabled(if: Browser.path != nil, "no chromium is installed"))
+        .enabled(if: Browser.isEnabled, "no chromium is installed"))
     func alarms() async throws {
         let clusters = [
             Self.cluster("a", [("Synced", .false, "SpecRejected")]),
@@ -240,7 +227,7 @@ struct DashboardTests {
         } _: { _, url in
             var rest = try await Browser.elements(of: url)[...]
             for text in [
-                "Needs attention: 5", "Members of another cluster", "No quorum", "quorate restore c", "Backups failing",
+                "5 clusters need attention", "Members of another cluster", "No quorum", "quorate restore c", "Backups failing",
                 "quorate snapshot b", "Certificates", "Spec file refused", "Correct the file",
             ] {
                 let found = rest.firstRange(of: text)

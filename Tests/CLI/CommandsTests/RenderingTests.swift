@@ -108,7 +108,7 @@ struct RenderingTests {
             Needs attention
               Backups failing
                 what     orders-2: disk full
-                do       Fix the backup store, then take a snapshot: quorate snapshot orders
+                do       Fix the cause, then take a snapshot: quorate snapshot orders
               Spec file refused
                 what     orders.yaml:7: spec.replicas must be 1 to 9
                 do       Correct the file and save it. It is read again at once.

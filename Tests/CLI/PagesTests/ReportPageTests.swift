@@ -14,7 +14,7 @@ struct ReportPageTests {
     }
 
     /// To look at them: `QUORATE_PAGES=/tmp/pages scripts/test core Pages`
-    @Test("A browser draws the verdict, its reasons, the charts, and what was lost", .enabled(if: Browser.path != nil))
+    @Test("A browser draws the verdict, its reasons, the charts, and what was lost", .enabled(if: Browser.isEnabled))
     func draws() async throws {
         let temporary = try TemporaryDirectory()
         let directory = unsafe getenv("QUORATE_PAGES").map { unsafe String(cString: $0) } ?? temporary.path
@@ -25,6 +25,24 @@ struct ReportPageTests {
         for text in ["✕ Failed", "were unavailable for 3.4 s; 2 s is allowed", "37 lost writes", "StartMember", ">down<"] {
             #expect(drawn.contains(text), "\(text)")
         }
+    }
+
+    @Test("Every text of a report stays text", .enabled(if: Browser.isEnabled))
+    func markup() async throws {
+        func marked(_ node: Node, key: String = "") -> Node {
+            if let items = node.sequence { return .sequence(items.map { marked($0) }) }
+            guard var mapping = node.mapping else {
+                return node.string == nil || key == "startedAt" ? node : .string(Browser.markup)
+            }
+            for entry in mapping.entries { mapping[entry.key] = marked(entry.value, key: entry.key) }
+            return .mapping(mapping)
+        }
+        let directory = try TemporaryDirectory()
+        defer { withExtendedLifetime(directory) {} }
+        try write(Pages.report(json: marked(SampleReports.memberLoss.document).json()), to: "\(directory.path)/page.html")
+        let page = try await Browser.elements(of: "file://\(directory.path)/page.html")
+        #expect(page.contains("Drill of \(Browser.escapedMarkup)") && page.contains("<li>\(Browser.escapedMarkup)</li>"))
+        #expect(!page.contains("</marquee>"))
     }
 }
 

@@ -1712,7 +1712,7 @@ spec:
                 - Retain
                 - SnapshotThenDelete
                 - Delete
-                description: "What happens to the members' data when the cluster is deleted. Retain keeps it, and SnapshotThenDelete takes a final snapshot first."
+                description: "What happens to the members' data when the cluster is deleted. Retain keeps it, Delete removes it, and SnapshotThenDelete removes it after a final snapshot."
                 default: Retain
             description: "The object's desired state."
           status:
@@ -1776,6 +1776,9 @@ spec:
                     host:
                       type: string
                       description: The host or node that the member runs on.
+                    zone:
+                      type: string
+                      description: The zone of that host or node.
                     pid:
                       type: integer
                       format: int32

@@ -1,10 +1,11 @@
 #ifndef CPAGES_H
 #define CPAGES_H
 
-/// The pages, and their sizes in bytes.
-const unsigned char *quorate_report_page_bytes(void);
-extern const unsigned long quorate_report_page_size;
-const unsigned char *quorate_dashboard_page_bytes(void);
-extern const unsigned long quorate_dashboard_page_size;
+/// The parts of the web pages, as NUL-terminated UTF-8.
+const unsigned char *quorate_common_style(void);
+const unsigned char *quorate_common_script(void);
+const unsigned char *quorate_report_page(void);
+const unsigned char *quorate_dashboard_page(void);
+const unsigned char *quorate_dashboard_script(void);
 
 #endif

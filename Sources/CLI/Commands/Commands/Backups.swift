@@ -50,11 +50,7 @@ struct BackupsCommand: ControllerCommand {
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
         let report = try await context.client.backups(of: self.name)
         // `print` adds the caller's options to the commands in a text. A document needs them in its values.
-        var adapted = report
-        adapted.newestCommand = report.newestCommand.map(context.caller.adapt)
-        for index in report.stretches.indices {
-            adapted.stretches[index].command = context.caller.adapt(report.stretches[index].command)
-        }
+        let adapted = context.caller.adapt(report)
         switch self.output {
         case .json: context.write(String(decoding: adapted.document.json(isPretty: true), as: UTF8.self))
         case .yaml: context.write(adapted.yaml())
@@ -90,8 +86,17 @@ struct BackupsCommand: ControllerCommand {
     }
 }
 
+extension Caller {
+    func adapt(_ report: BackupReport) -> BackupReport {
+        var adapted = report
+        adapted.newestCommand = report.newestCommand.map(self.adapt)
+        for index in report.stretches.indices { adapted.stretches[index].command = self.adapt(report.stretches[index].command) }
+        return adapted
+    }
+}
+
 extension ControllerClient {
-    fileprivate func backups(of cluster: String) async throws -> BackupReport {
+    func backups(of cluster: String) async throws -> BackupReport {
         let node = try Codec.node(await self.send(.GET, self.path(EtcdCluster.plural, cluster, "backups")))
         return try Codec.read(node)
     }

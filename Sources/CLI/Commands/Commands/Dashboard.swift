@@ -14,16 +14,24 @@ struct Dashboard: ControllerCommand {
 
             Examples:
               quorate dashboard
+              kubectl quorate dashboard --all-namespaces
               ssh -t -L 7400:127.0.0.1:7400 HOST quorate dashboard --port 7400
             """)
 
     @Option(name: .long, help: "The port on 127.0.0.1. The default is any free port.")
     var port: UInt16 = 0
 
+    @Flag(name: [.customShort("A"), .long], help: "Show the clusters of all namespaces.")
+    var allNamespaces = false
+
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
-        let site = DashboardSite(client: context.client)
+        var client = context.client
+        if self.allNamespaces { client.namespace = nil }
+        let site = DashboardSite(client: client) { [command = self] namespace in
+            command.allNamespaces ? ServerOptions(command.server.connection, namespace: namespace).caller() : context.caller
+        }
         let server = HTTPServer(
             configuration: HTTPServerConfiguration(addresses: [.tcp(host: "127.0.0.1", port: Int(self.port))]),
             methods: MethodTable(), group: .singleton,

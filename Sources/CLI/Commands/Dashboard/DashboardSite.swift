@@ -10,7 +10,10 @@ internal import YAML
 /// What `quorate dashboard` serves to those who know its token: the page, what the page asks of the controller, and the reports
 /// of drills. Nothing here changes anything.
 struct DashboardSite: Sendable {
+    /// Its namespace is nil to show all namespaces.
     let client: ControllerClient
+    /// How the user types a command for a cluster in a namespace.
+    var caller: @Sendable (_ namespace: String) -> Caller = { _ in .plain }
     /// The first part of every path. The page's own requests are relative to its address, and so have it too.
     let token = Self.random()
 
@@ -39,7 +42,16 @@ struct DashboardSite: Sendable {
         let place = parts[2]
         if place.isEmpty { return Self.page() }
         if place == "watch" { return self.watch(request.target.dropFirst(request.path.count + 1)) }
-        if place.hasPrefix("drills/") { return await self.report(of: String(place.dropFirst("drills/".count))) }
+        let words = place.split(separator: "/", maxSplits: 1).map(String.init)
+        if words.count == 2, ["drills", "backups", "trends"].contains(words[0]) {
+            var client = self.client
+            // The request chooses a namespace only if all are shown.
+            client.namespace =
+                client.namespace ?? request.target.split(separator: "?namespace=").dropFirst().first.map(String.init)
+                ?? "default"
+            return words[0] == "drills"
+                ? await self.report(of: words[1], client) : await self.subresource(words[0], of: words[1], client)
+        }
         if let name = place.split(separator: "/").last, let path = Self.collections[name], path.dropFirst() == place {
             return await self.list(path)
         }
@@ -62,7 +74,7 @@ struct DashboardSite: Sendable {
     private func list(_ path: String) async -> HTTP1Response {
         do {
             let response = try await self.client.send(.GET, self.placed(path))
-            let body = path == Self.clusters ? try RankedClusters.list(response) : response
+            let body = path == Self.clusters ? try RankedClusters(caller: self.caller).list(response) : response
             return HTTP1Response(.ok, headers: Self.headers(Self.json), body: body)
         } catch {
             return Self.text(.badGateway, Self.reason(error))
@@ -81,14 +93,14 @@ struct DashboardSite: Sendable {
             }
             paths.append("\(path)?watch=true&allowWatchBookmarks=true&resourceVersion=\(revision)")
         }
-        let client = self.client
+        let (client, ranking) = (self.client, RankedClusters(caller: self.caller))
         return HTTP1Response(.ok, headers: Self.headers(Self.json)) { [paths] writer in
             await withTaskGroup { group in
                 for path in paths {
                     group.addTask {
                         // However a watch ends, the page lists again, and is told then what is wrong.
                         try? await client.watch(self.placed(path)) { line in
-                            let line = path.hasPrefix("\(Self.clusters)?") ? try RankedClusters.change(line) : line
+                            let line = path.hasPrefix("\(Self.clusters)?") ? try ranking.change(line) : line
                             try await writer.write(line + [UInt8(ascii: "\n")])
                             return true
                         }
@@ -102,24 +114,34 @@ struct DashboardSite: Sendable {
 
     /// The page always asks for `default`, and gets what the command was told to look at.
     private func placed(_ path: String) -> String {
-        guard let namespace = self.client.namespace, namespace != "default",
-            let place = path.firstRange(of: "/namespaces/default/")
-        else { return path }
-        return path[..<place.lowerBound] + "/namespaces/\(PercentEncoding.component(namespace))/" + path[place.upperBound...]
+        path.replacing(
+            "/namespaces/default/", with: self.client.namespace.map { "/namespaces/\(PercentEncoding.component($0))/" } ?? "/")
+    }
+
+    private func subresource(_ name: String, of cluster: String, _ client: ControllerClient) async -> HTTP1Response {
+        do {
+            let body =
+                name == "backups"
+                ? self.caller(client.namespace ?? "default").adapt(try await client.backups(of: cluster)).document.json()
+                : try await client.send(.GET, client.path(EtcdCluster.plural, cluster, name))
+            return HTTP1Response(.ok, headers: Self.headers(Self.json), body: body)
+        } catch {
+            return Self.text(.badGateway, Self.reason(error))
+        }
     }
 
     /// The file that a drill names as its report.
-    private func report(of drill: String) async -> HTTP1Response {
+    private func report(of drill: String, _ client: ControllerClient) async -> HTTP1Response {
         let path: String?
         do {
-            path = try await self.client.get(EtcdDrill.self, drill).status.report
+            path = try await client.get(EtcdDrill.self, drill).status.report
         } catch {
             return Self.text(.notFound, Self.reason(error))
         }
         guard let path else { return Self.text(.notFound, "\(drill) has no report yet.") }
         var status = stat()
         let isHere = unsafe path.hasSuffix(".html") && lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
-        let found = isHere ? try? InputFile.read(path) : try? await self.client.output(ofDrill: drill)?.outcome?.page
+        let found = isHere ? try? InputFile.read(path) : try? await client.output(ofDrill: drill)?.outcome?.page
         guard let page = found else { return Self.text(.notFound, "The report is not an HTML file on this host: \(path)") }
         // Its scripts draw it. They can neither ask for anything nor read what this address has.
         let policy = """

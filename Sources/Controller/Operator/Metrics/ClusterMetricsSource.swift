@@ -18,6 +18,7 @@ final class ClusterMetricsSource: Sendable {
         /// By the member's name.
         var metrics: [String: MemberMetrics] = [:]
         var failures = 0
+        var trends = TrendBuffer()
     }
 
     /// Figures that are older say nothing of now. Members are asked every 15 seconds.
@@ -37,7 +38,13 @@ final class ClusterMetricsSource: Sendable {
         self.seen.withLock { seen in
             seen[name, default: Observation()].cluster = cluster
             seen[name]?.metrics = metrics
+            seen[name]?.trends.add(cluster, metrics, at: self.clock.now())
         }
+    }
+
+    func trends(of cluster: EtcdCluster) -> TrendReport {
+        let name = Name(namespace: cluster.metadata.namespace, name: cluster.metadata.name)
+        return TrendReport(time: self.clock.now(), samples: self.seen.withLock { $0[name]?.trends.samples ?? [] })
     }
 
     /// Counts a turn that failed.

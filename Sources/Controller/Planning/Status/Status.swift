@@ -116,6 +116,7 @@ extension DecisionBuilder {
             member.peerURL = place.peerURL
             member.dataDirectory = place.dataDirectory
             member.host = place.host ?? ""
+            member.zone = self.location(of: place.host, in: .zone)
         } else if let peerURL = view.entry?.peerURLs.first {
             member.peerURL = peerURL
             if let endpoint = view.endpoint { member.endpoint = endpoint }

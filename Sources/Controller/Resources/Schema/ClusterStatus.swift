@@ -62,6 +62,7 @@ extension MemberStatus: Fielded {
         list.field("endpoint", &self.endpoint, .text, "The member's client URL.")
         list.field("peerURL", &self.peerURL, .text, "The member's peer URL.")
         list.field("host", &self.host, .text, "The host or node that the member runs on.", isOmitted: self.host.isEmpty)
+        list.field("zone", &self.zone, .text, "The zone of that host or node.")
         list.field("pid", &self.pid, .integer, "The member's process ID. Absent while it is not running.")
         list.field("dataDirectory", &self.dataDirectory, .text, "The member's data directory.")
         list.field(

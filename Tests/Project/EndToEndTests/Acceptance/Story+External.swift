@@ -19,6 +19,7 @@ extension Story {
             "drill": self.drill,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
+            "dashboard": self.dashboard,
             "compact during an outage": self.compactDuringOutage,
             "restore by the owner": { try await self.restoreByOwner(owner) },
             "shorten retention": self.shortenRetention,

@@ -39,6 +39,7 @@ final class Story {
             "restore to a time": self.restoreToTime,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
+            "dashboard": self.dashboard,
             "lose quorum": self.loseQuorum,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": self.loseEverything,

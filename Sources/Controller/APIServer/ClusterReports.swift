@@ -1,4 +1,5 @@
 public import Resources
+internal import YAML
 
 extension PlanProvider {
     public func backups(of cluster: EtcdCluster) async throws -> BackupReport {
@@ -7,13 +8,15 @@ extension PlanProvider {
 }
 
 extension API {
-    /// Serves what there is to restore a cluster from, at `etcdclusters/NAME/backups`.
-    func backups(_ request: APIRequest, _ target: ResourcePath) async throws(StatusError) -> APIResponse {
+    /// Serves a read-only report on a cluster, such as `etcdclusters/NAME/backups`.
+    func report(
+        _ request: APIRequest, _ target: ResourcePath, _ make: (EtcdCluster) async throws -> Node
+    ) async throws(StatusError) -> APIResponse {
         guard request.method == "GET" else { throw .methodNotAllowed(request.method) }
         try QueryOption.check(request, .use)
         do {
             let path = ObjectPath(namespace: target.namespace ?? "default", name: target.name ?? "")
-            return .json(200, try await self.planner.backups(of: try await self.clusters.existing(path)).document)
+            return .json(200, try await make(self.clusters.existing(path)))
         } catch {
             throw StatusError(error, kind: EtcdCluster.kind, plural: EtcdCluster.plural, name: target.name ?? "")
         }

@@ -1,0 +1,127 @@
+internal import Platform
+internal import Resources
+internal import TestSupport
+internal import Testing
+internal import YAML
+
+@Suite("The dashboard in a browser", .enabled(if: Browser.isEnabled, "no chromium is installed"))
+struct DashboardPageTests {
+    /// - Parameter others: The other lists, by their plural.
+    private func page(
+        _ clusters: [EtcdCluster], backups: BackupReport = .blank, trends: TrendReport = .blank,
+        others: [String: [[UInt8]]] = [:]
+    ) async throws -> String {
+        var page = ""
+        try await DashboardTests.run(options: ["--all-namespaces"]) { request in
+            let name = String(request.path.split(separator: "/").last ?? "")
+            if request.path.contains("/namespaces/shop/") {
+                return .ok((name == "backups" ? backups.document : trends.document).json())
+            }
+            #expect(!request.path.contains("/namespaces/"))
+            return DashboardTests.list(name == EtcdCluster.plural ? clusters.map { $0.json() } : others[name] ?? [])
+        } _: { _, url in
+            page = try await Browser.elements(of: url)
+        }
+        return page
+    }
+
+    /// - Parameter zones: A letter for each member; a capital one if it is down.
+    private func cluster(_ name: String = "orders", zones: String = "abc", available: Condition.Status = .true) -> EtcdCluster {
+        var cluster = Samples.cluster(name)
+        cluster.metadata.namespace = "shop"
+        cluster.status.members = zones.enumerated().map { index, zone in
+            var member = Samples.member(index + 1, role: zone.isUppercase ? "" : "Follower")
+            member.host = "host-\(index)"
+            member.zone = zone.lowercased()
+            return member
+        }
+        cluster.status.conditions = [
+            Condition(
+                type: "Available", status: available, reason: "NoLeader", message: "", observedGeneration: 2,
+                lastTransitionTime: Samples.now)
+        ]
+        return cluster
+    }
+
+    @Test("The summary is red at once without quorum, and gives each cluster's worst case")
+    func summary() async throws {
+        let page = try await self.page([
+            self.cluster("a"), self.cluster("b", zones: "aabbc"), self.cluster("c", zones: "aab"),
+            self.cluster("d", zones: "abC"),
+            self.cluster("e", zones: "aabbC"), self.cluster("lost", available: .false),
+            self.cluster("dark", available: .unknown),
+        ])
+        let rows = page.split(separator: "href=\"#shop/").dropFirst()
+        let expected = [
+            ["lost", "class=\"bad\"", "✕ No quorum", "<code>quorate -n shop logs lost</code>"],
+            ["dark", "○ Unknown", ">Unknown<"],
+            ["Loss of 1 member or 1 zone"], ["Loss of 2 members or 1 zone"],
+            ["Loss of 1 member or 1 host", "Not that of zone a"],
+            ["● Serving", "No failure"], ["Loss of 1 member or 1 host"],
+        ]
+        #expect(rows.count == expected.count)
+        for (row, texts) in zip(rows, expected) { #expect(texts.allSatisfy { row.contains($0) }, "\(texts) in \(row)") }
+    }
+
+    @Test("A cluster's page has its jobs, its last hour, and a timeline that ends with the archive")
+    func details() async throws {
+        var cluster = self.cluster()
+        cluster.status.jobs = [JobStatus(type: .snapshot, target: "nightly", startedAt: Samples.now)]
+        cluster.status.jobs[0].doneBytes = 3
+        cluster.status.jobs[0].totalBytes = 4
+        var backups = BackupReport(time: Samples.now)
+        backups.stretches = [(900, 600), (500, 200)].map { start, end in
+            let latest = Samples.now - .seconds(end)
+            return RestorableStretch(
+                earliest: Samples.now - .seconds(start), latest: latest, command: "quorate restore orders --to-time \(latest)")
+        }
+        var sample = TrendReport.Sample(time: Samples.now)
+        sample.databaseBytes = 1 << 30
+        sample.quotaBytes = 4 << 30
+        sample.revisionsPerMinute = 600
+        let page = try await self.page([cluster], backups: backups, trends: TrendReport(time: Samples.now, samples: [sample]))
+        for text in [
+            "Zone c", "<progress value=\"3\" max=\"4\">", "1 GiB, 25%", "10/s", "no data", "1 gap",
+            "<code>quorate -n shop restore orders --to-time \(Samples.now - .seconds(200))</code>",
+        ] {
+            #expect(page.contains(text), "\(text)")
+        }
+    }
+
+    @Test("Users' text stays text, also in a command, and an event is shown once")
+    func markup() async throws {
+        var fields: [String] = []
+        func text(_ field: String) -> String {
+            fields.append(field)
+            return field + Browser.markup
+        }
+        var cluster = self.cluster(available: .false)
+        cluster.status.conditions[0].message = text("condition")
+        cluster.status.members[0].name = text("member")
+        cluster.status.members[0].zone = text("zone")
+        cluster.status.members[0].errors = [text("error")]
+        cluster.status.jobs = [JobStatus(type: .snapshot, target: text("job"), startedAt: Samples.now)]
+        var backups = BackupReport(time: Samples.now)
+        backups.notes = [text("note")]
+        backups.damaged = [DamagedSnapshot(name: "one", reason: text("damage"))]
+        backups.snapshots = [
+            BackupRow(name: "two", takenAt: Samples.now, revision: 1, sizeBytes: 1, uri: "/it's $x", clusterID: "")
+        ]
+        var drill = EtcdDrill(metadata: cluster.metadata, spec: EtcdDrillSpec(clusterRef: "orders", steps: [.restore]))
+        drill.status.message = text("drill")
+        var restore = EtcdRestore(metadata: cluster.metadata, spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.status.message = text("restore")
+        let event: Mapping = [
+            "metadata": .mapping(["name": "one", "namespace": "shop"]), "message": .string(text("event")),
+            "involvedObject": .mapping(["kind": "EtcdCluster", "name": "orders"]),
+        ]
+        let others = [
+            "events": [Node.mapping(event).json()], EtcdDrill.plural: [drill.json()], EtcdRestore.plural: [restore.json()],
+        ]
+        let page = try await self.page([cluster], backups: backups, others: others)
+        #expect(fields.filter { !page.contains($0 + Browser.escapedMarkup) } == [])
+        #expect(page.ranges(of: "event\(Browser.escapedMarkup)").count == 1 && page.contains(#"--from '/it'\''s $x'</code>"#))
+        let summary = try await self.page([cluster, self.cluster("other")])
+        #expect(summary.contains("condition\(Browser.escapedMarkup)") && !(page + summary).contains("</marquee>"))
+    }
+}
