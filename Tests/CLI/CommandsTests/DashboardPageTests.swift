@@ -22,7 +22,8 @@ struct DashboardPageTests {
         } _: { _, url in
             page = try await Browser.elements(of: url)
         }
-        return page
+        // Each word of a command has its own span.
+        return page.replacing("<span>", with: "").replacing("</span>", with: "")
     }
 
     /// - Parameter zones: A letter for each member; a capital one if it is down.
@@ -55,9 +56,9 @@ struct DashboardPageTests {
         let expected = [
             ["lost", "class=\"bad\"", "✕ No quorum", "<code>quorate -n shop logs lost</code>"],
             ["dark", "○ Unknown", ">Unknown<"],
-            ["Loss of 1 member or 1 zone"], ["Loss of 2 members or 1 zone"],
-            ["Loss of 1 member or 1 host", "Not that of zone a"],
-            ["● Serving", "No failure"], ["Loss of 1 member or 1 host"],
+            ["Can lose 1 member or 1 zone"], ["Can lose 2 members or 1 zone"],
+            ["Can lose 1 member or 1 host", "But not zone a"],
+            ["● Serving", "Cannot lose a member"], ["Can lose 1 member or 1 host"],
         ]
         #expect(rows.count == expected.count)
         for (row, texts) in zip(rows, expected) { #expect(texts.allSatisfy { row.contains($0) }, "\(texts) in \(row)") }

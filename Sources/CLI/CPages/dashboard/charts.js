@@ -78,7 +78,7 @@ class TrendChart extends ClockChart {
 }
 
 const snapshotMarks = {
-  verified: ["●", "var(--good)"], "not verified": ["○", "var(--soft)"], damaged: ["✕", "var(--bad)"],
+  verified: ["●", "good"], "not verified": ["○", "soft"], damaged: ["✕", "bad"],
 };
 
 /// A cluster's backups, with times in seconds and oldest first.
@@ -106,7 +106,8 @@ class RecoveryPoints {
     const points = [
       ...this.snapshots.filter(row => row.uri && Math.floor(row.time) <= time).map(row => ({
         time: Math.floor(row.time), label: `the snapshot of revision ${row.revision} (${row.state})`,
-        command: spec.external ? `quorate restore-files --from ${shellWord(row.uri)}${identity(row)} --snapshot-file restored.db`
+        command: spec.external
+          ? `quorate restore-files --from ${shellWord(row.uri)}${identity(row)} --snapshot-file restored.db`
           : `${program} restore ${shellWord(metadata.name)} --from ${shellWord(row.uri)}`,
       })),
       ...this.ranges.filter(range => range.start <= time && range.command).map(range => ({
@@ -151,13 +152,13 @@ class RecoveryChart extends ClockChart {
     this.title(parts, 2, "Snapshots", String(points.snapshots.length), time =>
       this.nearest(points.snapshots, time)?.state ?? "");
     for (const { time, state } of points.snapshots.filter(isVisible)) {
-      const [x, stroke] = [this.x(time), snapshotMarks[state][1]];
+      const [x, stroke] = [this.x(time), `var(--${snapshotMarks[state][1]})`];
       parts.push(state === "damaged" ? svg("path", { d: `M${x - 5} 11l10 10m0-10l-10 10`, stroke, "stroke-width": 2.5 })
         : svg("circle",
           { cx: x, cy: 16, r: 4, stroke, "stroke-width": 1.5, fill: state === "verified" ? stroke : "var(--paper)" }));
     }
     bar(...this.view, "url(#silence)");
-    for (const { start, end } of points.ranges) bar(start, end, "var(--accent)");
+    for (const { start, end } of points.ranges) bar(start, end, "var(--tint)");
     // Drawn last, so that a gap of seconds shows among weeks.
     const gaps = points.ranges.slice(1).map((range, index) => [points.ranges[index].end, range.start])
       .filter(([start, end]) => end - start > 1);

@@ -4,7 +4,8 @@ const section = (title, ...content) => html("section", {}, html("h2", {}, title)
 const hint = text => html("p", { class: "soft full" }, text);
 const ago = time => html("td", { class: "soft", title: time ? dateTime(time) : null }, time ? `${age(now() - time)} ago` : "");
 const listTable = rows => html("table", { class: "list cards" }, html("tbody", {}, rows.map(cells => html("tr", {}, cells))));
-const command = text => html("div", { class: "command" }, html("code", {}, text),
+const command = text => html("div", { class: "command" },
+  html("code", {}, text.split(/( )/).map(word => word === " " ? word : html("span", {}, word))),
   html("button", { "data-copy": text }, page.copied === text ? "Copied" : "Copy"));
 const describe = cluster => `${cluster.program} describe ec ${shellWord(cluster.metadata.name)}`;
 
@@ -123,7 +124,7 @@ class ClusterPage {
     this.trendChart = new TrendChart("Time in the last hour");
     this.recoveryChart = new RecoveryChart(time => {
       this.time = time;
-      document.getElementById("time").value = rfc3339(time).slice(0, 19);
+      document.getElementById("time").value = rfc3339(time);
       render();
     });
     this.length = Infinity;
@@ -166,24 +167,25 @@ class ClusterPage {
     const marks = restores.filter(restore => restore.status.phase === "Succeeded").map(restore => ({ time: timeOf(restore) }));
     const swatch = (fill, text) =>
       html("span", {}, svg("svg", { viewBox: "0 0 28 12" }, svg("rect", { width: 28, height: 12, fill })), text);
-    const lead = this.time == null ? "The latest point is" : point?.time === this.time ? "The chosen point is"
+    const lead = this.time == null ? "The last listed point is" : point?.time === this.time ? "The chosen point is"
       : "That time is not covered. The last point before it is";
     return [
       chartSlot(this.recoveryChart, points, marks, this.length, point),
       html("div", { class: "legend" },
-        Object.entries(snapshotMarks).map(([state, [mark]]) => html("span", {}, `${mark} ${state}`)),
-        swatch("var(--accent)", "any point"), swatch("var(--warn)", "gap"), swatch("url(#silence)", "not archived"),
+        Object.entries(snapshotMarks).map(([state, [mark, tone]]) => html("span", { class: tone }, `${mark} ${state}`)),
+        swatch("var(--tint)", "any point"), swatch("var(--warn)", "gap"), swatch("url(#silence)", "not archived"),
         html("span", {}, `Listed ${age(now() - points.listedAt)} ago`)),
       html("div", { class: "row picker" },
-        html("label", {}, "Click the timeline, or enter a UTC time: ",
-          html("input", { id: "time", type: "datetime-local", step: 1 })),
+        html("label", {}, "Click the timeline, or enter a time: ",
+          html("input", { id: "time", size: 22, placeholder: rfc3339(points.end) })),
         html("nav", { "aria-label": "Time range" },
           Object.entries({ Hour: 3600, Day: 86400, All: Infinity }).map(([name, length]) =>
           html("button", { "data-length": length, "aria-pressed": length === this.length }, name)))),
       point ? [html("p", { class: this.time > point.time ? "warn" : null },
         `${lead} ${dateTime(point.time)}, from ${point.label}. `,
         cluster.spec.external ? "To write it to a file:" : "To preview its restore:"), command(point.command)]
-        : html("p", { class: "warn" }, "No usable backup is that old."),
+        : html("p", { class: "warn" },
+          Number.isNaN(this.time) ? `Enter a time such as ${rfc3339(points.end)}.` : "No usable backup is that old."),
       notes,
     ];
   }

@@ -4,6 +4,11 @@ const now = () => Date.now() / 1000;
 const parseTime = text => Date.parse(text) / 1000;
 const rfc3339 = time => `${new Date(time * 1000).toISOString().slice(0, 19)}Z`;
 const dateTime = time => `${rfc3339(time).slice(0, 19).replace("T", " ")} UTC`;
+/// A date and a time, in UTC unless it has an offset; NaN for anything else.
+function parseTypedTime(text) {
+  const match = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?(?:Z| UTC|([+-]\d\d:\d\d))?$/.exec(text.trim());
+  return match ? parseTime(`${match[1]}T${match[2]}${match[3] ?? "Z"}`) : NaN;
+}
 const ageOf = text => age(now() - parseTime(text));
 const words = name => name.replace(/([a-z])([A-Z])/g, (_, left, right) => `${left} ${right.toLowerCase()}`);
 

@@ -14,8 +14,10 @@ function availability(cluster) {
   if (cluster.metadata.deletionTimestamp) return answer("soft", "Being deleted");
   if (available?.reason === "Creating") return answer("soft", "Being created", available.message);
   if (available?.status === "True") {
+    // The condition outlasts a leader by a few seconds, so that an election raises no alert.
+    if (!status.leader) return answer("bad", "No leader", "An election may be in progress.");
     const ready = `${status.readyReplicas ?? 0} of ${count(status.members?.length ?? 0, "member")} ready`;
-    return answer("good", "Serving", ready + (status.leader ? `; ${status.leader} leads.` : "."));
+    return answer("good", "Serving", `${ready}; ${status.leader} leads.`);
   }
   if (available?.status !== "False") return answer("warn", "Unknown", available?.message ?? "It has not been observed yet.");
   const text = status.operation?.type === "Restore" ? "Being restored"
@@ -41,9 +43,9 @@ function faultTolerance(cluster) {
   const healthy = voters.filter(member => ["Leader", "Follower"].includes(member.role));
   const needed = Math.floor(voters.length / 2) + 1;
   const rule = voters.length ? `Quorum needs ${needed} of ${count(voters.length, "voter")}.` : "";
-  if (quorum === "False") return answer("soft", "No failure", rule);
+  if (quorum === "False") return answer("soft", "Has no quorum", rule);
   const spare = healthy.length - needed;
-  if (spare < 1) return answer("warn", "No failure", rule);
+  if (spare < 1) return answer("warn", "Cannot lose a member", rule);
   const domains = Object.entries({ host: hostOf, zone: member => member.zone }).filter(([, key]) => healthy.every(key))
     .map(([noun, key]) => {
       const groups = groupBy(healthy, key).sort((left, right) => right[1].length - left[1].length);
@@ -52,8 +54,8 @@ function faultTolerance(cluster) {
     });
   const weakest = domains.find(domain => !domain.tolerated);
   const widest = domains.findLast(domain => domain.tolerated);
-  const text = `Loss of ${count(spare, "member")}${widest ? ` or ${count(widest.tolerated, widest.noun)}` : ""}`;
-  return weakest ? answer("warn", text, `Not that of ${weakest.noun} ${weakest.largest}. ${rule}`) : answer("good", text, rule);
+  const text = `Can lose ${count(spare, "member")}${widest ? ` or ${count(widest.tolerated, widest.noun)}` : ""}`;
+  return weakest ? answer("warn", text, `But not ${weakest.noun} ${weakest.largest}. ${rule}`) : answer("good", text, rule);
 }
 
 function recoverability(cluster) {
@@ -75,7 +77,8 @@ function recoverability(cluster) {
 function problemsOf(cluster) {
   const [troubles, { tone, text, detail }] = [troublesOf(cluster), availability(cluster)];
   if (troubles.length || connection.error != null || !["bad", "warn"].includes(tone)) return troubles;
-  const message = conditionOf(cluster, "Available")?.message ?? detail;
+  const available = conditionOf(cluster, "Available");
+  const message = available?.status === "False" ? available.message : detail;
   return [{ what: text, message, remedy: "", urgency: 0, isGrave: tone === "bad" }];
 }
 

@@ -13,7 +13,8 @@ function clusterRows({ cluster, name, problems }) {
   return [
     html("tr", {}, html("th", {}, html("a", { href: `#${keyOf(cluster)}` }, name),
       spec.external && html("small", {}, " external")),
-      cell("Status", serving, { good: "● ", bad: "✕ " }[serving.tone] ?? "○ "), cell("Survives", faultTolerance(cluster)),
+      cell("Status", serving, { good: "● ", bad: "✕ " }[serving.tone] ?? "○ "),
+      cell("Fault tolerance", faultTolerance(cluster)),
       cell("Can restore", recoverability(cluster)),
         html("td", { "data-title": "Activity" }, [...new Set(notes)].join(", ") || null)),
     problems.length ? html("tr", { class: "cause" }, html("td", { colspan: 5, class: "full" },
@@ -34,7 +35,7 @@ function overview(clusters) {
   const rest = rows.filter(row => !row.problems.length);
   const table = (title, rows) => !rows.length ? null : section(title, html("table", { class: "clusters cards" },
     html("thead", {}, html("tr", {},
-      ["Cluster", "Status", "Survives", "Can restore", "Activity"].map(name => html("th", {}, name)))),
+      ["Cluster", "Status", "Fault tolerance", "Can restore", "Activity"].map(name => html("th", {}, name)))),
     html("tbody", {}, rows.map(clusterRows))));
   return [html("input", { id: "filter", type: "search", placeholder: "Filter by name", "aria-label": "Filter by name",
     value: page.filter }),
@@ -107,7 +108,7 @@ addEventListener("click", async ({ target }) => {
 });
 addEventListener("input", ({ target }) => {
   if (target.id === "filter") page.filter = target.value;
-  if (target.id === "time") page.cluster.time = target.value ? target.valueAsNumber / 1000 : null;
+  if (target.id === "time") page.cluster.time = target.value.trim() ? parseTypedTime(target.value) : null;
   render();
 });
 for (const event of ["hashchange", "resize", "visibilitychange"]) addEventListener(event, render);
