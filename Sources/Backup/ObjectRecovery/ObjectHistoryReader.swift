@@ -30,7 +30,12 @@ package struct ObjectHistoryReader {
         switch self.request.verb {
         case .changes:
             var collector = ChangeCollector(self.request, resource: self.request.resource == nil ? nil : try self.resource())
-            try self.history.forEachChange(in: KeyRange(prefix: []), from: since, to: until) { collector.add($0) }
+            var isEmpty = true
+            try self.history.forEachChange(in: KeyRange(prefix: []), from: since, to: until) { change in
+                isEmpty = false
+                collector.add(change)
+            }
+            if isEmpty { throw RecoveryError(.notFound, "", "the history has no keys in this period") }
             guard collector.hasSeenObjects else { throw self.noObjects }
             return [.changes(report: collector.report)]
         case .history:
@@ -125,7 +130,9 @@ package struct ObjectHistoryReader {
     }
 
     private func notFound(_ what: String) -> RecoveryError {
-        let advice = self.request.since.map { " since \($0). Check the spelling and -n, or look further back with --since" }
+        let advice = self.request.since.map {
+            " since \($0). `objects changes` lists what it has, and --since looks further back"
+        }
         return RecoveryError(.notFound, "", "the history has \(what)\(advice ?? "")")
     }
 

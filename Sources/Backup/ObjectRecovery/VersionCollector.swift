@@ -54,7 +54,8 @@ struct VersionCollector {
             let object = decode(change)
             let kind = ObjectChangeKind(change.event)
             var item = VersionReport.Item(
-                change: change.precedesPeriod && kind != .terminating ? .existed : kind, revision: change.event.kv.modRevision,
+                change: change.precedesPeriod && kind != .terminating ? .existed : kind,
+                revision: max(change.event.kv.modRevision, change.compactRevision),
                 time: change.time?.rfc3339)
             if previous != nil || item.change == .created { item.manager = object?.fieldManager(since: previous) }
             if let object, let previous {

@@ -56,6 +56,7 @@ package struct ObjectsView {
         }
         let writes = report.writesSinceRevision.map { " Writes are counted from revision \($0)." } ?? ""
         return table("RESOURCE", report.resources) + table("NAMESPACE", report.namespaces + [report.total])
+            + ["The \(self.request.limit) largest and the \(self.request.limit) most written; --limit shows more."]
             + ["Sizes are those at revision \(report.revision), without older versions and free pages.\(writes)"]
     }
 
@@ -83,11 +84,15 @@ package struct ObjectsView {
         lines += [
             "", "\(Human.count(plan.writeCount, "object")) to write" + (unchanged > 0 ? ", \(unchanged) already there." : "."),
         ]
-        guard plan.writeCount > 0 else { return lines }
+        guard plan.writeCount > 0 else { return lines + plan.warnings }
         return lines + plan.warnings + ["These writes go straight to etcd, and bypass validation, admission and audit."]
     }
 
     package func lines(_ result: ObjectResult) -> [String] {
+        if self.request.verb == .revert {
+            let success = "\(self.style.paint("reverted", .green)): it has lasted for \(self.request.settleSeconds) s"
+            return result.lost.isEmpty ? ["", success] : self.reasons("Not reverted", .red, result.lost)
+        }
         var summary = "\(Human.count(result.present, "object")) present \(self.request.settleSeconds) s after the last write"
         if result.repaired > 0 { summary += "; \(result.repaired) had to be written again" }
         if result.replaced > 0 { summary += "; controllers replaced \(result.replaced) more" }

@@ -16,7 +16,9 @@ extension API {
         if isDryRun { body.isApproved = false }
         do {
             let path = ObjectPath(namespace: target.namespace ?? "default", name: target.name ?? "")
-            return .objects(service.run(body, in: try await self.clusters.existing(path)))
+            let cluster = try await self.clusters.existing(path)
+            let events = service.run(body, in: cluster)
+            return .objects(body.isApproved ? self.recoveries.recording(events, of: body.verb, in: cluster) : events)
         } catch {
             throw StatusError(error, kind: EtcdCluster.kind, plural: EtcdCluster.plural, name: target.name ?? "")
         }

@@ -19,6 +19,7 @@ struct API: Sendable {
     let planner: any PlanProvider
     /// Nil where no cluster runs.
     let objects: (any ObjectService)?
+    let recoveries: RecoveryAudit
     private let trends: @Sendable (EtcdCluster) -> TrendReport
 
     init(
@@ -31,6 +32,7 @@ struct API: Sendable {
         self.joinCommand = joinCommand
         self.planner = planner
         self.objects = objects
+        self.recoveries = RecoveryAudit(events: EventRecorder(objects: ObjectStore(store)), clock: clock, logger: logger)
         self.trends = trends
         let listing = Listing(store: store, clock: clock, logger: logger)
         self.listing = listing

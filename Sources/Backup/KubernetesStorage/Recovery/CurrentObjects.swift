@@ -62,6 +62,20 @@ package struct CurrentObjects: Sendable {
         return "its volume \(key.name) now belongs to another claim. \(consequence)"
     }
 
+    /// What an undelete leaves to the user among the objects that exist.
+    package func advice(onUndeleting scope: [ObjectSummary], root: StorageKey, at revision: Int64) -> [String] {
+        var advice: [String] = []
+        if let object = scope.first(where: { $0.key == root }), self.objects[root] != nil, !self.contains(object) {
+            advice.append("To replace the new \(root.argument), delete it, and undelete with --to-revision \(revision).")
+        }
+        let orphans = scope.filter { !$0.owners.isEmpty && self.contains($0) && self.objects[$0.key]?.owners.isEmpty == true }
+        if let first = orphans.first {
+            advice.append(
+                "Orphaned objects, such as \(first.key.argument), get their owner back only if its controller adopts them.")
+        }
+        return advice
+    }
+
     /// What may go wrong although a version can be written.
     package func risk(of object: ObjectSummary) -> String? {
         let kind = object.key.resource.kind

@@ -113,7 +113,7 @@ package struct UndeletePlanner: Sendable {
             return index == self.root ? .blocked(reason: reason) : .skip(reason: reason)
         }
         if index != self.root, object.expires { return .skip(reason: "it was set to expire") }
-        if index != self.root, object.isLeftToController { return .skip(reason: "its controller creates a new one if needed") }
+        if index != self.root, object.isLeftToController { return .skip(reason: "its controller keeps or replaces it") }
         if let existing {
             guard state.contains(object) else {
                 return object.isReplaceable

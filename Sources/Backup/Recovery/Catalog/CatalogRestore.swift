@@ -99,27 +99,46 @@ struct CatalogRestore {
         }
         if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         var visited: Set<String> = []
-        var gaps: [String] = []
+        let (timeline, limits) = self.timeline(from: start, to: end)
+        // A search from the newest path is limited only if it runs out of paths.
+        var gaps = newestFirst ? [] : limits
         while true {
-            self.timelineOfDeletion = nil
+            self.timelineOfDeletion = timeline
             self.select = { [visited] all in
-                let paths = all.filter { path in end.map { path.starts(by: $0) } ?? true }
+                let paths = all.filter { path in
+                    (timeline ?? path.clusterID) == path.clusterID && end.map { path.starts(by: $0) } != false
+                }
                 let count = start.flatMap { start in paths.firstIndex { $0.starts(by: start) } }.map { $0 + 1 } ?? paths.count
                 let rest = paths.prefix(count).filter { !visited.contains($0.base) }
                 return Array(newestFirst ? rest.prefix(1) : rest.suffix(1))
             }
             guard !self.paths(to: target).isEmpty else {
                 if let unreadable = self.reader.unreadableSnapshot { gaps.append("\(unreadable)") }
-                return visited.isEmpty ? ["no backup covers this period"] : gaps
+                return gaps + (newestFirst ? limits : []) + (visited.isEmpty ? ["no backup covers this period"] : [])
             }
             let isWanted = try self.attempt(target, deletedAt: nil, shouldContinue)
             // The attempt has verified files, so this may be another path than before it.
-            self.timelineOfDeletion = nil
+            self.timelineOfDeletion = timeline
             guard let path = self.paths(to: target).first else { return gaps }
             visited.insert(path.base)
             if let gap = path.gap, !path.segments.isEmpty || gap.cause != .notArchived { gaps.append(gap.message) }
             guard isWanted else { return gaps }
         }
+    }
+
+    /// The timeline at the end of a period, and a note if the period begins in an earlier one. The ID is nil for an external
+    /// cluster, whose history continues across timelines.
+    private func timeline(from start: Timestamp?, to end: Timestamp?) -> (id: String?, notes: [String]) {
+        let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
+        guard catalog.usableSnapshots.last?.labels.externalClusterID == nil else { return (nil, []) }
+        let atEnd = end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
+        let id = atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID
+        guard let earlier = catalog.timelines.prefix(while: { $0.clusterID != id }).last,
+            let last = earlier.windows.last?.upperBound ?? earlier.snapshots.last.map(earlier.time), start ?? last <= last
+        else { return (id, []) }
+        let note =
+            "the history from before the cluster's restore was not read. List it with --until \(last), and select a point in it by time"
+        return (id, [note])
     }
 
     /// Tries the paths to a target in their order.

@@ -16,6 +16,8 @@ package struct KeyHistory {
         package var time: Timestamp?
         /// Whether it only tells the state at the start of the period.
         package var precedesPeriod: Bool
+        /// Its database can be read from this revision on, which may be later than the change.
+        package var compactRevision: Int64 = 0
     }
 
     /// A database, and the WAL that follows it.
@@ -67,12 +69,18 @@ package struct KeyHistory {
             }
         }
         guard self.hasSources else {
-            throw RecoveryError(.unreachable, "", "etcd's own history does not have \(target), and there is no backup")
+            let range = self.snapshot.map { ", which goes from revision \(max(1, $0.compactRevision)) to \($0.revision)" } ?? ""
+            throw RecoveryError(.unreachable, "", "\(target) is not in the cluster's history\(range)")
         }
         var request = self.request
         request.target = target
         let (file, report) = try Restore.materialize(request, disk: self.disk, progress: self.progress)
         self.notes += report.omitted
+        if case .time(let time) = target, let known = report.time.map({ $0.quietUntil ?? $0.notAfter }) ?? report.writtenBy,
+            time - known > .seconds(10)
+        {
+            self.notes.append("this is the state at \(known); the sources do not show what had changed by \(time)")
+        }
         return PastState(file: file, revision: report.revision, disk: self.disk)
     }
 
@@ -135,7 +143,8 @@ package struct KeyHistory {
                     : "revisions \(last + 1) to \(compacted) are compacted and not archived, so changes in them may be missing")
         }
         try self.state(of: database).forEachVersion(in: keys, after: last) { event in
-            visit(Change(event: event, precedesPeriod: precedesPeriod || last == 0 && event.kv.modRevision <= compacted))
+            let isEarlier = precedesPeriod || last == 0 && event.kv.modRevision <= compacted
+            visit(Change(event: event, precedesPeriod: isEarlier, compactRevision: compacted))
         }
         position.revision = max(last, database.revision)
     }

@@ -14,7 +14,9 @@ struct ObjectOptions: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The EtcdCluster that stores the objects, if there are several.", valueName: "[namespace/]name"))
+        help: ArgumentHelp(
+            "The EtcdCluster that stores the objects. The default is the only one in the default namespace.",
+            valueName: "[namespace/]name"))
     var cluster: String?
 
     @Option(name: .long, help: ArgumentHelp("kube-apiserver's --etcd-prefix.", valueName: "prefix"))

@@ -21,11 +21,9 @@ protocol ObjectSubcommand: ControllerCommand {
 extension ObjectSubcommand {
     var server: ServerOptions { ServerOptions(self.options.connection, namespace: self.options.clusterNamespace) }
 
-    func validate() throws {
-        if let problem = self.request.problem { throw ValidationError(problem) }
-    }
-
     mutating func run() async throws {
+        // Not in `validate`, which runs before unknown options are reported, and sees their values as arguments.
+        if let problem = self.request.problem { throw CommandError(.usage, problem) }
         guard let files = self.files, !files.from.isEmpty else { return try await self.runWithController() }
         let (disk, output) = (try files.keyring.backupDisk(), Output.standard())
         let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
@@ -51,7 +49,7 @@ extension ObjectSubcommand {
         var plan: ObjectPlan?
         var last: ObjectEvent?
         let path = context.client.path(EtcdCluster.plural, cluster, "objects")
-        try await context.client.follow(.POST, path, body: ObjectJSON.encode(request)) { line in
+        func receive(_ line: [UInt8]) throws -> Bool {
             guard let event = ObjectJSON.decode(ObjectEvent.self, line) else {
                 throw CommandError(.failed, "the controller's response cannot be read; use the same version as the controller")
             }
@@ -64,6 +62,11 @@ extension ObjectSubcommand {
             try self.print(event, to: output)
             return true
         }
+        do {
+            try await context.client.follow(.POST, path, body: ObjectJSON.encode(request), receive: receive)
+        } catch let error where last != nil && !(error is CommandError || error is CancellationError) {
+            // `finish` reports a stream that broke off.
+        }
         try self.finish(last, plan, cluster: "\(context.client.namespace ?? "default")/\(cluster)")
     }
 
@@ -71,9 +74,11 @@ extension ObjectSubcommand {
         if let name = self.options.clusterName { return name }
         let names = try await context.client.list(EtcdCluster.self).items.map(\.metadata.name)
         guard names.count != 1 else { return names[0] }
-        let found = names.isEmpty ? "no cluster" : names.joined(separator: ", ")
+        var everywhere = context.client
+        everywhere.namespace = nil
+        let all = try await everywhere.list(EtcdCluster.self).items.map { "\($0.metadata.namespace)/\($0.metadata.name)" }
         throw CommandError(
-            .usage, "add --cluster [NAMESPACE/]NAME; the namespace \(context.client.namespace ?? "default") has \(found)")
+            .usage, all.isEmpty ? "the controller has no cluster" : "add --cluster with one of: \(all.joined(separator: ", "))")
     }
 
     private func print(_ event: ObjectEvent, to output: Output) throws(CommandError) {
@@ -103,7 +108,7 @@ extension ObjectSubcommand {
     /// Derives the exit status from the last event.
     private func finish(_ last: ObjectEvent?, _ plan: ObjectPlan?, cluster: String) throws(CommandError) {
         let approval = plan.map { self.approval(of: $0, cluster: cluster) } ?? ""
-        let retry = plan != nil && self.request.isApproved ? "\nTo run the plan above:  \(approval)" : ""
+        let retry = plan != nil && self.request.isApproved ? "\nTo try the plan above again:  \(approval)" : ""
         switch last {
         case .changes?, .history?, .object?, .usage?: return
         case .failure(let message, let isRefusal)?: throw CommandError(isRefusal ? .unsafe : .failed, message + retry)
@@ -115,7 +120,10 @@ extension ObjectSubcommand {
             throw CommandError(.failed, "nothing can be recovered, for the reasons above")
         case .plan(let plan)? where !self.request.isApproved:
             if plan.writeCount > 0 { throw CommandError.preview("Nothing was written. To approve:  \(approval)") }
-        default: throw CommandError(.failed, "the connection to the controller was lost" + retry)
+        default:
+            throw CommandError(
+                .failed,
+                "the connection to the controller was lost" + (retry.isEmpty ? "" : ", possibly after some writes" + retry))
         }
     }
 

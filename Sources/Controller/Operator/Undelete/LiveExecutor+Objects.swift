@@ -11,7 +11,7 @@ internal import Runtimes
 
 /// Reads and recovers the Kubernetes objects of running clusters.
 package protocol ObjectService: Sendable {
-    /// The work ends with the stream. Nothing of it is logged or recorded, because objects can hold secrets.
+    /// The work ends with the stream. Its events must not be logged, because objects can hold secrets.
     func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent>
 }
 
@@ -61,9 +61,15 @@ private struct ObjectWork: Sendable {
         files.cancellation = self.cancellation
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
+            if let revision = self.request.revision, let restore = self.sources.cluster.status.lastRestore,
+                revision < restore.startRevision
+            {
+                self.emit(.note(text: "revision \(revision) is from before the cluster's last restore: give a time instead"))
+            }
             isArchived =
                 try await self.sources.awaitArchive(members) && self.sources.cluster.status.backup.recoveryWindow != nil
-            files.backups = try await self.sources.backups(members, includesEarlierTimelines: self.request.time != nil)
+            // A revision does not say which timeline it means.
+            files.backups = try await self.sources.backups(members, includesEarlierTimelines: self.request.revision == nil)
         }
         let snapshot = isArchived && self.request.verb != .usage ? nil : try await self.sources.snapshot(members, in: scratch)
 

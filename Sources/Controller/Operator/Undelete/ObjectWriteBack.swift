@@ -50,6 +50,7 @@ struct ObjectWriteBack: Sendable {
         plan.objects = steps.map(ObjectPlan.Item.init)
         let writes = steps.filter { $0.expectedRevision != nil }.map(\.object)
         plan.warnings = warnings + writes.compactMap(current.risk) + ObjectSummary.warnings(onUndeleting: writes)
+        plan.warnings += current.advice(onUndeleting: planner.scope, root: self.past.root, at: plan.revision)
         let candidates = planner.possibleDependents.map(\.key)
         let existing = try await self.live.read(candidates, known: [:])
         plan.objects += candidates.filter { existing[$0] == nil }.map {

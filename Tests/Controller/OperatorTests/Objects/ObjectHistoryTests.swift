@@ -64,6 +64,26 @@ struct ObjectHistoryTests {
         }
     }
 
+    @Test("Each revision that a history lists can be read, also if the version is older than a compaction")
+    func listedRevisions() async throws {
+        try await ObjectCluster.run { cluster in
+            for name in ["a", "b", "b"] { try await cluster.put("configmaps/shop/\(name)") }
+            try cluster.compact()
+            try await cluster.put("configmaps/shop/a")
+            let file = try Restore.materialize(RestoreRequest(from: [ObjectCluster.source], to: "/now"), disk: cluster.disk)
+                .file
+            let history = try KeyHistory(RestoreRequest(from: [file.path], to: "/scratch"), disk: cluster.disk)
+            var reader = ObjectHistoryReader(ObjectRequest(.history, "cm/a"), history: history)
+            guard case .history(let report)? = try reader.read().last else { throw UnexpectedEvent() }
+            let found = try report.versions.map { version in
+                var reader = ObjectHistoryReader(
+                    ObjectRequest(.get, "cm/a") { $0.revision = version.revision }, history: history)
+                return try reader.pastObjects().objects[0].modRevision
+            }
+            #expect(found == [2, 5])
+        }
+    }
+
     @Test("A restore by prefix writes owners first, and refuses an object that is still terminating")
     func prefix() async throws {
         try await ObjectCluster.run { cluster in

@@ -45,8 +45,20 @@ extension Story {
         try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
         let values = try await self.clients.list().values.mapValues { String(decoding: $0, as: UTF8.self) }
         try #require(values[settings]?.contains("second") == true && values[namespace]?.contains("deletionTimestamp") == false)
+        let events = try await self.quorate("get", "events")
+        try #require(events.contains("ObjectsRecovered"), "\(events)")
+        if self.external == nil { try await self.readBeforeRestore() }
         // The ledger does not know these keys.
         for key in [namespace, settings] { _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(key.utf8))) }
+    }
+
+    /// An earlier step restored the cluster. Its previous timeline has the writer's keys, but no objects.
+    private func readBeforeRestore() async throws {
+        let text = try await self.objects(["objects", "changes"])
+        let flag = try #require(text.firstRange(of: "--until "), "\(text)")
+        let time = String(text[flag.upperBound...].prefix { $0 != "," })
+        let earlier = try await self.objects(["objects", "changes", "--until", time], exitCode: 1)
+        try #require(earlier.contains("no Kubernetes objects") && !earlier.contains("no backup"), "\(earlier)")
     }
 
     private func objects(_ arguments: [String], exitCode: Int32 = 0) async throws -> String {
