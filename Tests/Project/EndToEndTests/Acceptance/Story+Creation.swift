@@ -41,14 +41,16 @@ extension Story {
             "user add client --no-password", "role add app",
             "role grant-permission app --prefix readwrite \(StoryClients.prefix)", "user grant-role client app",
         ]
-        for command in commands {
-            await self.clients.refreshEndpoints()
-            let flags = [
-                "--endpoints=\(self.clients.endpoint)", "--cacert=tls/ca.crt", "--cert=tls/client.crt", "--key=tls/client.key",
-                "--user=root:\(Workspace.rootPassword)", "--dial-timeout=2m", "--command-timeout=2m",
-            ]
-            try await self.workspace.run(["etcdctl"] + flags + command.split(separator: " ").map(String.init))
-        }
+        for command in commands { try await self.etcdctlAsRoot(command) }
+    }
+
+    func etcdctlAsRoot(_ command: String) async throws {
+        await self.clients.refreshEndpoints()
+        let flags = [
+            "--endpoints=\(self.clients.endpoint)", "--cacert=tls/ca.crt", "--cert=tls/client.crt", "--key=tls/client.key",
+            "--user=root:\(Workspace.rootPassword)", "--dial-timeout=2m", "--command-timeout=2m",
+        ]
+        try await self.workspace.run(["etcdctl"] + flags + command.split(separator: " ").map(String.init))
     }
 
     /// Rewrites the store as if its writes had arrived over a week, with a WAL segment for each.

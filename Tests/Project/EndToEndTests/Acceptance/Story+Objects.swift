@@ -17,6 +17,7 @@ extension Story {
         func compact() async throws {
             let write = try await self.clients.nextWrite()
             try await self.waitUntilBackedUp(write.acknowledgedAt)
+            if self.configuration.has(.users) { return try await self.etcdctlAsRoot("compact \(write.revision)") }
             _ = try await connection.compact(CompactionRequest(revision: write.revision))
         }
         let since = ["--since", SystemClock().now().rfc3339]
