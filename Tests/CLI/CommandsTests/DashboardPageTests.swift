@@ -89,6 +89,21 @@ struct DashboardPageTests {
         }
     }
 
+    @Test("A restore that has not regained its members needs attention, and a preview offers no approval")
+    func restoring() async throws {
+        var cluster = self.cluster(zones: "a")
+        cluster.status.readyReplicas = 1
+        cluster.status.operation = OperationStatus(type: .restore, step: "Grow", startedAt: Samples.now, intent: "")
+        var preview = EtcdRestore(metadata: cluster.metadata, spec: EtcdRestoreSpec(clusterRef: "orders"))
+        preview.status.phase = .awaitingApproval
+        preview.status.message = "quorate restore orders --approve"
+        let page = try await self.page([cluster], others: [EtcdRestore.plural: [preview.json()]])
+        for text in ["1 cluster needs attention", "1 of 3 members ready", "has not been approved"] {
+            #expect(page.contains(text), "\(text)")
+        }
+        #expect(!page.contains("--approve"))
+    }
+
     @Test("Users' text stays text, also in a command, and an event is shown once")
     func markup() async throws {
         var fields: [String] = []

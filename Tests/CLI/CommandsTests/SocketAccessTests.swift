@@ -15,7 +15,7 @@ internal import Testing
 
     @Test(
         "Starting a controller is advised only if none listens",
-        arguments: [(EACCES, "sudo"), (ENOENT, "quorate run"), (ECONNREFUSED, "quorate run"), (EAGAIN, "log")])
+        arguments: [(EACCES, "with sudo"), (ENOENT, "quorate run"), (ECONNREFUSED, "quorate run"), (EAGAIN, "log")])
     func remedy(code: Int32, advice: String) throws {
         let address = try ServerAddress("unix:/own/quorate.sock")
         #expect(ControllerClient.remedy(for: IOError(errnoCode: code, reason: "connect"), at: address).contains(advice))

@@ -166,7 +166,7 @@ class RecoveryChart extends ClockChart {
     this.title(parts, 40, "WAL archive", !points.ranges.length ? "none" : gaps.length ? count(gaps.length, "gap") : "no gaps",
       time => points.rangeAt(time) ? "covered" : "not covered");
     if (restores.length) {
-      this.title(parts, 78, "Restores", String(restores.length), time => this.nearest(restores, time) ? "restored here" : "");
+      this.title(parts, 78, "Restores", String(restores.length), time => this.nearest(restores, time) ? "one began here" : "");
     }
     for (const { time } of restores.filter(isVisible)) {
       parts.push(svg("path", { d: `M${this.x(time)} 85l6 6l-6 6l-6-6z`, fill: "var(--ink)" }));

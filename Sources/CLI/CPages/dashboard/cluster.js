@@ -22,9 +22,10 @@ function activity({ spec, status: { operation, jobs = [], blocked = [] } }) {
     ...jobs.map(job => row(job.startedAt, job.type,
       job.totalBytes ? html("progress", { value: job.doneBytes ?? 0, max: job.totalBytes }) : null,
       [job.target, job.message].filter(text => text).join(": "))),
-    ...blocked.map(one => row(one.since, "Waiting", `${one.action}: ${one.reason}`)),
+    ...blocked.map(one => row(one.since, "Blocked", `${one.action}: ${one.reason}`,
+      one.unblockedWhen ? hint(`Continues when: ${one.unblockedWhen}`) : null)),
   ].filter(row => row);
-  return rows.length ? section("In progress", listTable(rows)) : null;
+  return rows.length ? section("Activity", listTable(rows)) : null;
 }
 
 function memberCard(member, isCurrent) {
@@ -55,11 +56,16 @@ function members(cluster) {
 function restoreRow(restore) {
   const { phase, message, report: { summary, possiblyLost: lost, sources = [], timing = [], movedAside = [] } = {} } =
     restore.status;
+  // A preview describes the cluster as it was then, so its losses and its approval command must not look current.
+  if (phase === "AwaitingApproval") {
+    return [ago(timeOf(restore)), html("td", { class: "soft" }, "Preview"),
+      html("td", { class: "full" }, `${restore.metadata.name} has not been approved.`)];
+  }
   const details = [...sources, ...timing, ...movedAside.map(path => `The old data is in ${path}`)];
-  const revisions = lost && (lost.first === lost.last ? `Revision ${lost.first}` : `Revisions ${lost.first} to ${lost.last}`);
+  const revisions = lost && (lost.first === lost.last ? `revision ${lost.first}` : `revisions ${lost.first} to ${lost.last}`);
   return [ago(timeOf(restore)), html("td", { class: { Succeeded: "good", Failed: "bad" }[phase] ?? "warn" }, words(phase)),
     html("td", { class: "full" }, [...new Set([summary, message])].map(text => html("p", {}, text)),
-      lost ? html("p", { class: "warn" }, `${revisions} may be lost.`) : null,
+      lost ? html("p", { class: "warn" }, `Writes may be lost, including ${revisions}.`) : null,
       details.length ? html("details", {}, html("summary", {}, "Sources"), details.map(hint)) : null)];
 }
 
@@ -149,7 +155,8 @@ class ClusterPage {
           html("div", { class: "notice soft" }, html("strong", {}, title), html("p", {}, text)))],
       activity(cluster), members(cluster), section("Recovery timeline", this.timeline(cluster, restores)),
       section("Last hour", trends?.samples?.length ? chartSlot(this.trendChart, trends, !!cluster.spec.backup?.archive)
-        : hint(error ?? (trends ? "No measurements yet. Only the leading controller has them." : "Loading…"))),
+        : hint(error ? "The measurements could not be read." : (trends
+          ? "No measurements yet. Only the leading controller has them." : "Loading…"))),
       restores.length ? section("Restores", listTable(restores.slice(0, 10).map(restoreRow))) : null,
       drills(cluster), events(cluster),
     ];
@@ -164,7 +171,11 @@ class ClusterPage {
     const points = new RecoveryPoints(report, cluster);
     if (!Number.isFinite(points.start)) return [hint("No backup was found."), notes];
     const point = points.atOrBefore(this.time ?? Math.floor(points.end));
-    const marks = restores.filter(restore => restore.status.phase === "Succeeded").map(restore => ({ time: timeOf(restore) }));
+    const marks = restores.filter(restore => restore.status.phase === "Succeeded")
+      .map(restore => ({ time: parseTime(restore.status.startedAt) }));
+    // The archive may have reached the chosen time since the listing. An older point would then lose writes needlessly.
+    const isUnlisted = this.time > points.end && this.time <= now() && points.listedAt < this.time + 10;
+    if (isUnlisted) this.backups.dueAt = Math.min(this.backups.dueAt, now() + 2);
     const swatch = (fill, text) =>
       html("span", {}, svg("svg", { viewBox: "0 0 28 12" }, svg("rect", { width: 28, height: 12, fill })), text);
     const lead = this.time == null ? "The last listed point is" : point?.time === this.time ? "The chosen point is"
@@ -181,7 +192,8 @@ class ClusterPage {
         html("nav", { "aria-label": "Time range" },
           Object.entries({ Hour: 3600, Day: 86400, All: Infinity }).map(([name, length]) =>
           html("button", { "data-length": length, "aria-pressed": length === this.length }, name)))),
-      point ? [html("p", { class: this.time > point.time ? "warn" : null },
+      isUnlisted ? hint("Listing the backups again for that time…")
+      : point ? [html("p", { class: this.time > point.time ? "warn" : null },
         `${lead} ${dateTime(point.time)}, from ${point.label}. `,
         cluster.spec.external ? "To write it to a file:" : "To preview its restore:"), command(point.command)]
         : html("p", { class: "warn" },

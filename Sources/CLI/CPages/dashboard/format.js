@@ -4,8 +4,9 @@ const now = () => Date.now() / 1000;
 const parseTime = text => Date.parse(text) / 1000;
 const rfc3339 = time => `${new Date(time * 1000).toISOString().slice(0, 19)}Z`;
 const dateTime = time => `${rfc3339(time).slice(0, 19).replace("T", " ")} UTC`;
-/// A date and a time, in UTC unless it has an offset; NaN for anything else.
-function parseTypedTime(text) {
+/// A time of today, or a date and a time. It is in UTC unless it has an offset. Anything else is NaN.
+function parseTypedTime(typed) {
+  const text = /^\s*\d\d:/.test(typed) ? rfc3339(now()).slice(0, 11) + typed.trim() : typed;
   const match = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?(?:Z| UTC|([+-]\d\d:\d\d))?$/.exec(text.trim());
   return match ? parseTime(`${match[1]}T${match[2]}${match[3] ?? "Z"}`) : NaN;
 }

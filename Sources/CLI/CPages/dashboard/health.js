@@ -12,18 +12,21 @@ function availability(cluster) {
   const [{ status }, available] = [cluster, conditionOf(cluster, "Available")];
   if (isStale(cluster)) return answer("warn", "Unknown", "The status is out of date.");
   if (cluster.metadata.deletionTimestamp) return answer("soft", "Being deleted");
+  const desired = cluster.spec.external ? status.members?.length ?? 0 : cluster.spec.replicas;
+  const ready = `${status.readyReplicas ?? 0} of ${count(desired, "member")} ready`;
+  if (status.operation?.type === "Restore") {
+    return available?.status === "True" && status.leader
+      ? answer("warn", "Serving during a restore", `${ready}.`) : answer("bad", "Being restored");
+  }
   if (available?.reason === "Creating") return answer("soft", "Being created", available.message);
   if (available?.status === "True") {
     // The condition outlasts a leader by a few seconds, so that an election raises no alert.
     if (!status.leader) return answer("bad", "No leader", "An election may be in progress.");
-    const ready = `${status.readyReplicas ?? 0} of ${count(status.members?.length ?? 0, "member")} ready`;
     return answer("good", "Serving", `${ready}; ${status.leader} leads.`);
   }
   if (available?.status !== "False") return answer("warn", "Unknown", available?.message ?? "It has not been observed yet.");
-  const text = status.operation?.type === "Restore" ? "Being restored"
-    : { NoSpace: "Refusing writes", Corrupt: "Refusing writes", NoLeader: "No quorum",
-      QuorumLost: "No quorum" }[available.reason];
-  return answer("bad", text ?? "Not serving", `For ${ageOf(available.lastTransitionTime)}.`);
+  const texts = { NoSpace: "Refusing writes", Corrupt: "Refusing writes", NoLeader: "No quorum", QuorumLost: "No quorum" };
+  return answer("bad", texts[available.reason] ?? "Not serving", `Since ${dateTime(parseTime(available.lastTransitionTime))}.`);
 }
 
 /// Local and external members have no host in the status, so their peer address stands for it.
@@ -42,7 +45,9 @@ function faultTolerance(cluster) {
   const voters = (cluster.status.members ?? []).filter(member => ![member.state, member.role].includes("Learner"));
   const healthy = voters.filter(member => ["Leader", "Follower"].includes(member.role));
   const needed = Math.floor(voters.length / 2) + 1;
-  const rule = voters.length ? `Quorum needs ${needed} of ${count(voters.length, "voter")}.` : "";
+  // The status also lists members that have not joined yet, or have left. Counting them can only lower the result.
+  const isExact = voters.length && voters.every(member => ["Ready", "Unhealthy"].includes(member.state));
+  const rule = isExact ? `Quorum needs ${needed} of ${count(voters.length, "voter")}.` : "";
   if (quorum === "False") return answer("soft", "Has no quorum", rule);
   const spare = healthy.length - needed;
   if (spare < 1) return answer("warn", "Cannot lose a member", rule);

@@ -177,7 +177,7 @@ struct ControllerClient: Sendable {
             return "To get access:          run this command with sudo, or as the controller's user"
         }
         return code == ENOENT || code == ECONNREFUSED
-            ? "To start one:           quorate run SPEC… --data-dir DIR"
+            ? "To start it:            on its host, sudo systemctl start quorate, or quorate run SPEC… --data-dir DIR"
             : "To find the cause:      check the address, and the controller's log"
     }
 

@@ -104,10 +104,12 @@ extension MembershipRules {
 
     private func lossMessage(_ survivors: [MemberView], certain: Bool) -> String {
         let voters = self.view.voters.count
-        let there =
-            survivors.isEmpty ? "no member's data is" : "the data of \(survivors.map(\.name).joined(separator: ", ")) is"
+        let reachable = survivors.filter { !$0.isUnreachable }.map(\.name).joined(separator: ", ")
+        let unreachable = survivors.filter(\.isUnreachable).map(\.name).joined(separator: ", ")
+        let there = reachable.isEmpty ? "no member's data is" : "the data of \(reachable) is"
+        let rest = unreachable.isEmpty ? "" : "; that of \(unreachable) cannot be reached"
         let verdict = certain ? "Quorum cannot recover by itself" : "Quorum did not recover"
-        return "\(verdict): of \(voters) voters, \(there) available. \(self.lossHint(survivors))quorate restore "
+        return "\(verdict): of \(voters) voters, \(there) available\(rest). \(self.lossHint(survivors))quorate restore "
             + "\(self.name) shows what can be restored."
     }
 
