@@ -94,7 +94,8 @@ package struct KeyHistory {
         var timeline: String?
         let notes = try self.forEachPart(from: start, to: nil, newestFirst: true) { part throws(RecoveryError) in
             let search = DeletionSearch(
-                evidence: part.evidence, plan: part.plan, writer: part.writer, disk: part.disk, progress: self.progress)
+                evidence: part.evidence, plan: part.plan, writer: part.writer, disk: part.disk, progress: self.progress,
+                isNeverLeased: StorageKey(key)?.resource.isTransient == false)
             found = try search.lastDeletion(of: key, notBefore: &earliest)
             timeline = part.path?.clusterID
             return found == nil

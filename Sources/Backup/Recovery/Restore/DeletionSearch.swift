@@ -19,6 +19,8 @@ struct DeletionSearch {
     let writer: DataDirectoryWriter
     let disk: any Disk
     let progress: ProgressReport?
+    /// Whether the key is known never to have a lease, so that each entry can be judged without those before it.
+    var isNeverLeased = false
 
     /// - Parameter earliest: See ``PastState/Trace/earliestDeletion``. Pass it from each search to that of the next older path.
     func lastDeletion(of key: [UInt8], notBefore earliest: inout Int64) throws(RecoveryError) -> Deletion? {
@@ -56,15 +58,31 @@ struct DeletionSearch {
         for key: [UInt8], isLeased: Bool, after index: UInt64, before end: UInt64
     ) throws(RecoveryError) -> UInt64? {
         guard let log = self.plan.log, let first = log.parts.first?.first, first <= index + 1, index < end else { return nil }
-        var filter = DeletionFilter(key: key, mayBeLeased: isLeased)
+        var last = min(end - 1, log.parts.last?.last ?? 0)
+        guard index < last else { return nil }
+        // From the end, in growing pieces: what comes before the candidate is then read only once, by the replay.
+        var count = self.isNeverLeased ? (last - index) / 15 + 1 : last - index
+        while index < last {
+            count = min(count, last - index)
+            let filter = DeletionFilter(key: key, mayBeLeased: isLeased)
+            if let found = try self.lastMatch(of: filter, in: log.parts, after: last - count, through: last) { return found }
+            last -= count
+            count += min(count, last - index)
+        }
+        return nil
+    }
+
+    private func lastMatch(
+        of initial: DeletionFilter, in parts: [LogChoice.Part], after index: UInt64, through last: UInt64
+    ) throws(RecoveryError) -> UInt64? {
+        var filter = initial
         var candidate: UInt64?
-        var stream = EntryStream(self.evidence, log.parts, after: index, disk: self.disk)
+        var stream = EntryStream(self.evidence, parts, after: index, disk: self.disk)
         stream.prefetches = true
         var interval = ProgressInterval()
-        while stream.next < end, let entry = try stream.nextEntry() {
+        while stream.next <= last, let entry = try stream.nextEntry() {
             if interval.isDue(after: entry.data.count) {
                 try self.plan.request.cancellation?.check()
-                let last = min(end - 1, log.parts.last?.last ?? entry.index)
                 let (done, total) = (Int64(clamping: entry.index - index), Int64(clamping: last - index))
                 self.progress?(RecoveryProgress(.reading, stream.file, done: done, total: total, unit: .entries))
             }

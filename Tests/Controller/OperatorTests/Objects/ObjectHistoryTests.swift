@@ -40,6 +40,9 @@ struct ObjectHistoryTests {
                 try await interleave()
                 let request = RestoreRequest(from: sources, to: "/restored", target: target)
                 #expect(try Restore.resolve(request, disk: cluster.disk).revision == lastLive)
+                for _ in 0..<Int.random(in: 0...20, using: &random) { try await cluster.put("leases/shop/noise") }
+                var reader = try cluster.reader(ObjectRequest(.undelete, "ns/shop"))
+                #expect(try reader.pastObjects().state.revision == lastLive)
             }
         }
     }
