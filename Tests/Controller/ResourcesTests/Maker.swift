@@ -304,6 +304,7 @@ struct Maker {
         member.endpoint = self.text()
         member.peerURL = self.text()
         member.host = self.text()
+        member.zone = self.maybe { $0.text() }
         member.pid = self.maybe { $0.int() }
         member.dataDirectory = self.text()
         member.unhealthySince = self.maybe { $0.time() }
