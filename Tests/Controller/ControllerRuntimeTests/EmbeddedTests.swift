@@ -46,7 +46,9 @@ import Testing
             for index in 0..<50 { _ = try await store.create(Note("n\(index)", "x")) }
             try await store.delete(first)
             let last = try await store.create(Note("z", "1"))
-            try await waitUntil("the change is seen") { informer.snapshot.revision >= last.modRevision }
+            // Changes are reported in order, after the snapshot has them.
+            try await waitUntil("the last change is reported") { changes.all.contains("/notes/z") }
+            #expect(informer.snapshot.revision >= last.modRevision)
             #expect(informer.snapshot.objects.count == 51 && informer.snapshot.objects["/notes/a"] == nil)
             #expect(Set(changes.all).count == 52)
             runner.cancel()
