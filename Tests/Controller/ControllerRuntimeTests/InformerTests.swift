@@ -43,7 +43,8 @@ import Testing
         fake.remove("/notes/b")
         #expect(await advance(clock) { informer.snapshot.revision == fake.revision })
         #expect(informer.snapshot.objects.mapValues(\.text) == ["/notes/a": "2"])
-        #expect(Set(changes.all) == ["/notes/a", "/notes/b"])
+        // Changes are reported after the snapshot has them.
+        #expect(await advance(clock) { Set(changes.all) == ["/notes/a", "/notes/b"] })
         runner.cancel()
         await runner.value
     }
