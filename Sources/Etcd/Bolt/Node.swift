@@ -141,6 +141,8 @@ final class Node {
         let element = self.elements.remove(at: index)
         self.bytes -= MappedPage.elementSize + element.keyCount + element.valueCount
         if !self.isLeaf { self.children.remove(at: index) }
+        // A compaction empties thousands of leaves in one transaction, which would hold all their values until it commits.
+        if self.elements.isEmpty { self.arena = [] }
         self.isUnbalanced = true
     }
 
