@@ -58,15 +58,31 @@ internal import Glibc
     /// - Returns: Nil once the mailbox is closed and empty.
     public func receive(blocking: Bool = true) -> [Message]? {
         self.locked {
-            while blocking && self.waiting.isEmpty && !self.isClosed {
-                self.isAsleep = true
-                unsafe pthread_cond_wait(self.condition, self.mutex)
-                self.isAsleep = false
-            }
+            if blocking { self.sleepWhileEmpty() }
             if self.waiting.isEmpty && self.isClosed { return nil }
             var taken: [Message] = []
             swap(&taken, &self.waiting)
             return taken
+        }
+    }
+
+    /// All that is waiting, if there is something and `accepts` is true of it.
+    func receive(if accepts: ([Message]) -> Bool) -> [Message]? {
+        self.locked {
+            guard !self.waiting.isEmpty, accepts(self.waiting) else { return nil }
+            defer { self.waiting = [] }
+            return self.waiting
+        }
+    }
+
+    /// Blocks the receiver until a message is waiting or the mailbox is closed.
+    func wait() { self.locked { self.sleepWhileEmpty() } }
+
+    private func sleepWhileEmpty() {
+        while self.waiting.isEmpty && !self.isClosed {
+            self.isAsleep = true
+            unsafe pthread_cond_wait(self.condition, self.mutex)
+            self.isAsleep = false
         }
     }
 

@@ -34,6 +34,26 @@ struct LogMemoryTests {
         return limit
     }
 
+    @Test("Trimming keeps the newest entries, those after the snapshot, and those that a follower lacks")
+    func trimming() throws {
+        func logBytes(cutsOffFollower: Bool) throws -> Int {
+            let cluster = try CoreCluster(3) {
+                $0.snapshotBytes = 40 * Self.valueBytes
+                $0.snapshotCatchUpEntries = 30
+            }
+            #expect(try cluster.run { cluster.leader != nil })
+            let leader = try #require(cluster.leader)
+            _ = try self.put(20, cluster)
+            if cutsOffFollower { cluster.cutOff = [(leader + 1) % 3] }
+            _ = try self.put(50, cluster)
+            let end = cluster.uptime + .seconds(6)
+            #expect(try cluster.run { cluster.uptime >= end })
+            return cluster.machines[leader].logBytes
+        }
+        #expect(try logBytes(cutsOffFollower: false) / Self.valueBytes == 30)
+        #expect(try logBytes(cutsOffFollower: true) / Self.valueBytes == 50)
+    }
+
     @Test("Large values do not pile up, and who misses more than is kept is sent the database")
     func largeValues() throws {
         let cluster = try self.cluster()

@@ -38,6 +38,9 @@ struct QuotaTests {
         let leader = try #require(cluster.leader)
         let late = (leader + 1) % 3
         cluster.cutOff = [late]
+        // Writes that arrive together all pass the quota check, which makes the history that long.
+        let burst = (0..<45).map { _ in cluster.call(leader, Self.put) }
+        #expect(try cluster.run { burst.allSatisfy { cluster.answers[$0] != nil } })
         try Self.fill(cluster, leader)
         let disarm = AlarmRequest(action: .deactivate, memberID: cluster.machines[leader].id, alarm: .noSpace)
         let compaction = CompactionRequest(revision: cluster.machines[leader].revision, physical: true)

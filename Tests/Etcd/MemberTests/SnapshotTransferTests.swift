@@ -38,7 +38,7 @@ private final class TransportBench: Sendable {
         self.transport = PeerTransport(
             own, MemberIdentity(memberID: id, clusterID: clusterID),
             remotes: settings.enumerated().map { ClusterMember(id: UInt64($0 + 1), peerURLs: $1.listenPeerURLs) }, disk: disk,
-            group: MultiThreadedEventLoopGroup.singleton, mailbox: Mailbox(),
+            group: MultiThreadedEventLoopGroup.singleton, scheduler: MemberScheduler(),
             security: try ServingSecurity(own, disk, SystemClock()) { _ in }, meter: PeerMeter(heartbeatInterval: .seconds(1)),
             snapshotTimeouts: timeouts)
         try await self.transport.start(own.listenPeerURLs)

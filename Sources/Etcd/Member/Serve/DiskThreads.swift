@@ -8,15 +8,15 @@ struct DiskThreads {
     /// Each thread sends its first failure, or nil, when it ends.
     private let ends = Mailbox<MemberError?>()
 
-    /// Starts the threads. They send their results to `mailbox`.
-    init(_ writer: LogWriter, _ mailbox: Mailbox<MemberMessage>, _ meter: DiskMeter) {
-        self.start("wal", self.writes, mailbox) { writer.write($0) }
+    /// Starts the threads. They send their results to `scheduler`.
+    init(_ writer: LogWriter, _ scheduler: MemberScheduler, _ meter: DiskMeter) {
+        self.start("wal", self.writes, scheduler) { writer.write($0) }
         // The member hands out the next sync only when it has the result of the last.
-        self.start("database", self.syncs, mailbox) { syncs in meter.timeCommit { syncs[0].run() } }
+        self.start("database", self.syncs, scheduler) { syncs in meter.timeCommit { syncs[0].run() } }
     }
 
     private func start<Job>(
-        _ name: String, _ jobs: Mailbox<Job>, _ mailbox: Mailbox<MemberMessage>,
+        _ name: String, _ jobs: Mailbox<Job>, _ scheduler: MemberScheduler,
         _ run: @escaping @Sendable ([Job]) -> MemberCore.Event?
     ) {
         startThread(named: name) { [ends] in
@@ -24,7 +24,7 @@ struct DiskThreads {
             while let batch = jobs.receive() {
                 guard let event = run(batch) else { continue }
                 if case .diskFailed(let error) = event { failure = failure ?? error }
-                mailbox.send(.disk(event))
+                scheduler.deliver(.disk(event))
             }
             ends.send(failure)
         }

@@ -1,6 +1,7 @@
 internal import Bolt
 internal import EtcdWire
 internal import HTTPServer
+internal import Platform
 internal import Store
 internal import MemberCore
 
@@ -53,4 +54,31 @@ enum MemberMessage: Sendable {
     /// The member is about to end: it hands over what it leads, and then answers.
     case resign(@Sendable () -> Void)
     case stop(@Sendable (MemberError?) -> Void)
+}
+
+typealias MemberScheduler = TurnScheduler<MemberMessage>
+
+extension MemberScheduler {
+    /// Lets event loops and the WAL's thread take the turns of single reads and writes. A read then stays on its loop, and
+    /// a write goes only to the WAL's thread and back.
+    convenience init() {
+        self.init(wakeUp: .tick) { $0.isShortTurn }
+    }
+}
+
+extension [MemberMessage] {
+    var isShortTurn: Bool { (1...2).contains(self.count) && self.allSatisfy(\.isShort) }
+}
+
+extension MemberMessage {
+    fileprivate var isShort: Bool {
+        switch self {
+        case .call(_, let request, _): request.usesSingleKeys
+        case .disk(.logWritten): true
+        case .peer(let messages):
+            messages.allSatisfy { $0.kind != .snapshot }
+                && messages.reduce(0) { $0 + max(1, $1.entries.count) } <= MemberCore.shortTurnLimit
+        default: false
+        }
+    }
 }

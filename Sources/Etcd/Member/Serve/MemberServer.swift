@@ -52,12 +52,14 @@ public final class MemberServer: Sendable {
         onEnd: @escaping @Sendable (MemberError) -> Void
     ) async throws -> MemberServer {
         let security = try ServingSecurity(configuration, disk, clock) { log(MemberLogLine(.warning, $0)) }
-        let mailbox = Mailbox<MemberMessage>()
+        let scheduler = MemberScheduler()
+        let mailbox = scheduler.mailbox
         let group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, min(4, System.coreCount / 2)))
         let meter = DiskMeter(clock) { mailbox.send(.noted($0)) }
         let place = MemberDirectory(configuration, disk)
         let metered = MeteredDisk(disk: disk, meter: meter, log: place.log, database: place.database)
-        let services = MemberServices(mailbox: mailbox, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval))
+        let services = MemberServices(
+            scheduler: scheduler, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval))
         let ownCalls = InProcessClient()
         var http = MemberHTTP(mailbox: mailbox, meter: meter, peers: services.peers, access: HTTPAccessRules(configuration))
         if configuration.hasGateway {
@@ -141,7 +143,7 @@ public final class MemberServer: Sendable {
                     core.tokenLifetime = configuration.authTokenLifetime
                     let transport = PeerTransport(
                         configuration, core.identity, remotes: joined?.members ?? [], disk: disk, group: group,
-                        mailbox: services.mailbox, security: security, meter: services.peers)
+                        scheduler: services.scheduler, security: security, meter: services.peers)
                     // Before the first entry is applied: the others' releases decide how.
                     transport.update(core)
                     core.recordReleases((try? transport.releases(timeout: .seconds(1)).wait()) ?? [:])

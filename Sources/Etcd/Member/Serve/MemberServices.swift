@@ -7,7 +7,7 @@ internal import MemberCore
 
 /// etcd's gRPC services in front of a member's thread: what comes is decoded on the event loop and handed over.
 struct MemberServices: Sendable {
-    let mailbox: Mailbox<MemberMessage>
+    let scheduler: MemberScheduler
     let peers: PeerMeter
     /// Whether the member knows who leads.
     let leader = ServingState()
@@ -15,13 +15,13 @@ struct MemberServices: Sendable {
     let users = ServingState()
     private let streams = StreamNumbers()
 
-    init(mailbox: Mailbox<MemberMessage>, peers: PeerMeter) {
-        self.mailbox = mailbox
+    init(scheduler: MemberScheduler, peers: PeerMeter) {
+        self.scheduler = scheduler
         self.peers = peers
     }
 
     var methods: MethodTable {
-        let (mailbox, streams, leader, users) = (self.mailbox, self.streams, self.leader, self.users)
+        let (mailbox, streams, leader, users) = (self.scheduler.mailbox, self.streams, self.leader, self.users)
         var table = MethodTable()
         for (path, decode) in ClientRequest.methods.sorted(by: { $0.key < $1.key }) {
             table.unary(path) { request, call in
@@ -54,7 +54,8 @@ struct MemberServices: Sendable {
             // HealthCheckResponse{status: SERVING}
             .message([0x08, 0x01])
         }
-        table.roundEnded = { mailbox.wake() }
+        // A turn may run within this call. It does not reenter the connection, because the server always queues replies.
+        table.roundEnded = { [scheduler] in scheduler.deliver() }
         return table
     }
 }

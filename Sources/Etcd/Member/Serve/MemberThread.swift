@@ -8,10 +8,12 @@ internal import Store
 internal import MemberCore
 
 /// The thread that owns a member's core: it takes all that is waiting, lets the core do its turn, and hands the answers back
-/// to the event loops in one batch.
+/// to the event loops in one batch. While the member is idle, other threads take short turns in its place; see
+/// ``MemberScheduler``. A turn must therefore never wait for an event loop or for the WAL's thread.
 struct MemberThread: ~Copyable {
     var core: MemberCore
     let mailbox: Mailbox<MemberMessage>
+    private let scheduler: MemberScheduler
     let transport: PeerTransport
     private let disk: DiskThreads
     private let leader: ServingState
@@ -49,10 +51,11 @@ struct MemberThread: ~Copyable {
         _ core: consuming MemberCore, _ services: MemberServices, _ server: HTTPServer,
         _ transport: PeerTransport, _ meter: DiskMeter, _ clock: any WallClock, _ eventLogger: MemberEventLogger
     ) {
-        self.disk = DiskThreads(core.logWriter, services.mailbox, meter)
+        self.disk = DiskThreads(core.logWriter, services.scheduler, meter)
         self.core = core
         self.eventLogger = eventLogger
-        self.mailbox = services.mailbox
+        self.scheduler = services.scheduler
+        self.mailbox = services.scheduler.mailbox
         self.leader = services.leader
         self.users = services.users
         self.server = server
@@ -76,12 +79,14 @@ struct MemberThread: ~Copyable {
             reading.close()
             passwords.close()
         }
-        while let messages = self.core.isApplying ? [] : self.mailbox.receive(blocking: !self.core.hasWork) {
+        let scheduler = self.scheduler
+        scheduler.run { messages in
             do throws(MemberError) { try self.handle(messages) } catch {
                 failure = error
                 self.mailbox.close()
-                break
+                return .stop
             }
+            return self.demand
         }
         // Who asked after a failure waits too.
         while let rest = self.mailbox.receive(blocking: false) {
@@ -101,6 +106,12 @@ struct MemberThread: ~Copyable {
         return failure
     }
 
+    private var demand: MemberScheduler.Demand {
+        if self.core.isApplying || self.core.hasDeferredCommit { return .emptyTurn }
+        if self.core.hasWork { return .turn }
+        return self.waiters.count <= MemberCore.shortTurnLimit && self.core.hasShortBacklog ? .idle : .busy
+    }
+
     private mutating func handle(_ messages: [MemberMessage]) throws(MemberError) {
         var batch = ReplyBatch()
         var events: [MemberCore.Event] = []
@@ -108,7 +119,9 @@ struct MemberThread: ~Copyable {
         for message in messages { try self.handle(message, &events, &batch) }
         let (uptime, transport, disk) = (self.clock.uptime(), self.transport, self.disk)
         self.endLeaderless(uptime, &events, &batch)
-        let effects = try self.core.turn(events, uptime: uptime, now: self.clock.now(), send: transport.send, write: disk.write)
+        let effects = try self.core.turn(
+            events, uptime: uptime, now: self.clock.now(), isShort: messages.isShortTurn, send: transport.send,
+            write: disk.write)
         if let sync = effects.databaseSync { disk.run(sync) }
         self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)

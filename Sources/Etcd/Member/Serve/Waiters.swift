@@ -16,6 +16,8 @@ struct Waiters {
     private var slots: [(waiter: Waiter?, uses: UInt32)] = []
     private var free: [UInt32] = []
 
+    var count: Int { self.slots.count - self.free.count }
+
     mutating func add(_ waiter: Waiter) -> MemberCore.Caller {
         let slot = self.free.popLast() ?? UInt32(self.slots.count)
         if slot == self.slots.count { self.slots.append((nil, 0)) }

@@ -237,11 +237,13 @@ final class PeerLink {
 struct PeerContext: Sendable {
     let endpoint: PeerEndpoint
     let advertised: [String]
-    let mailbox: Mailbox<MemberMessage>
+    let scheduler: MemberScheduler
     let dialer: PeerDialer
     let loop: any EventLoop
     let meter: PeerMeter
     let snapshotTimeouts: SnapshotTimeouts
+
+    var mailbox: Mailbox<MemberMessage> { self.scheduler.mailbox }
 
     /// A stream that is silent for so long is dead: the other side sends a heartbeat three times in it. etcd's.
     static let readTimeout = TimeAmount.seconds(5)

@@ -67,8 +67,9 @@ final class PeerStreamReader: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         guard !self.messages.isEmpty else { return }
-        self.context.mailbox.send(.peer(self.messages))
+        let messages = self.messages
         self.messages = []
+        self.context.scheduler.deliver(.peer(messages))
     }
 
     func channelInactive(context: ChannelHandlerContext) {

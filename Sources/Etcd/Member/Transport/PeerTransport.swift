@@ -46,16 +46,17 @@ final class PeerTransport: Sendable {
 
     init(
         _ configuration: MemberConfiguration, _ identity: MemberIdentity, remotes: [ClusterMember], disk: any Disk,
-        group: any EventLoopGroup, mailbox: Mailbox<MemberMessage>, security: ServingSecurity, meter: PeerMeter,
+        group: any EventLoopGroup, scheduler: MemberScheduler, security: ServingSecurity, meter: PeerMeter,
         snapshotTimeouts: SnapshotTimeouts = SnapshotTimeouts()
     ) {
         guard let version = ReleaseVersion(configuration.level.server) else { preconditionFailure("our own version is one") }
         let endpoint = PeerEndpoint(clusterID: identity.clusterID, memberID: identity.memberID, version: version)
         let loop = group.next()
-        self.mailbox = mailbox
+        self.mailbox = scheduler.mailbox
         self.meter = meter
         self.context = PeerContext(
-            endpoint: endpoint, advertised: configuration.initialAdvertisePeerURLs, mailbox: mailbox, dialer: security.dialer,
+            endpoint: endpoint, advertised: configuration.initialAdvertisePeerURLs, scheduler: scheduler,
+            dialer: security.dialer,
             loop: loop, meter: meter, snapshotTimeouts: snapshotTimeouts)
         self.security = security
         self.book = PeerDirectory(

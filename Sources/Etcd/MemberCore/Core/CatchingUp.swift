@@ -1,3 +1,4 @@
+internal import EtcdWire
 internal import Raft
 
 /// The followers that a leader has sent its database, until they have caught up. It keeps the log that they need next: else
@@ -30,5 +31,17 @@ struct CatchingUp {
             return match >= follower.index && match + 1 >= usual
         }
         storage.compact(through: first - 1)
+    }
+}
+
+extension MemoryStorage {
+    /// Releases the entries kept behind the last snapshot as newer ones take their place, unless a follower still lacks
+    /// them. Otherwise the log would grow to twice its size before each snapshot.
+    func trim(applied: UInt64, _ raft: RaftStatus, _ configuration: MemberConfiguration) {
+        let kept = self.start(
+            ofLast: configuration.snapshotCatchUpEntries, bytes: configuration.snapshotCatchUpBytes,
+            through: min(applied, self.lastIndex))
+        let replicated = raft.role == .leader ? raft.progress.map(\.match).min() : nil
+        self.compact(through: min(kept - 1, self.latestSnapshot.metadata.index, replicated ?? .max))
     }
 }

@@ -52,6 +52,11 @@ extension MemberCore {
     mutating func requestWrite(_ request: RaftMessage, _ send: ([RaftMessage]) -> Void, _ write: (LogWrite) -> Void) {
         if planted(.answersBeforeSync) { send(request.responses.filter { $0.to != self.identity.memberID }) }
         write(self.files.add(request, responses: request.responses, uptime: self.uptime))
+        if request.snapshot != nil || request.entries.count > Self.shortTurnLimit
+            || !request.entries.allSatisfy(\.usesSingleKeys)
+        {
+            self.lastSlowEntry = self.raft.lastIndex
+        }
     }
 
     /// Continues with what waited for the writes and the sync that have finished.

@@ -5,7 +5,7 @@ package import Raft
 package import Store
 
 /// One member of a cluster, without its network, clock and threads: consensus, log, store and watches as a synchronous
-/// machine. Events go into ``turn(_:uptime:now:send:write:)`` and effects come out; files go through `Disk`. So the same
+/// machine. Events go into ``turn(_:uptime:now:isShort:send:write:)`` and effects come out; files go through `Disk`. The same
 /// machine serves clients and runs in a simulation.
 ///
 /// A turn does not wait for a sync. It hands out WAL writes and database syncs, and their results are events of later turns.
@@ -129,6 +129,10 @@ package struct MemberCore: ~Copyable {
     var succession: Succession?
     /// Whether the running database sync has succeeded, until the turn has acted on that.
     var hasSynced = false
+    /// Entries after this index are known to be quick to apply.
+    var lastSlowEntry: UInt64
+    /// Whether the last turn was short, and left a commit of the database to the next one.
+    package private(set) var hasDeferredCommit = false
     var uptime: Duration
     /// The clock of leases. It stops while the member's thread is suspended, because no renewal can be received then.
     private(set) var leaseTime: Duration
@@ -163,6 +167,7 @@ package struct MemberCore: ~Copyable {
         self.identity = parts.identity
         self.files = parts.files
         self.storage = parts.storage
+        self.lastSlowEntry = parts.raft.lastIndex
         self.raft = parts.raft
         self.store = parts.store
         let start = planted(.repeatsRequestIDs) ? 0 : parts.firstRequestID
@@ -192,12 +197,14 @@ package struct MemberCore: ~Copyable {
     /// - Parameters:
     ///   - uptime: Time since some fixed point, never less than before.
     ///   - now: The date, for the ids of new members and for tokens that name their end, alone.
+    ///   - isShort: Whether a commit that is due is left to the next turn; see ``hasDeferredCommit``.
     ///   - send: Takes messages to peers.
     ///   - write: Takes writes for ``logWriter``. Both are called before entries are applied, so that the work overlaps.
     /// - Throws: When the disk failed, or what it holds makes no sense: the member must end, and nothing that it has not
     ///   answered yet may be.
     package mutating func turn(
-        _ events: [Event], uptime: Duration, now: Timestamp, send: ([RaftMessage]) -> Void, write: (LogWrite) -> Void
+        _ events: [Event], uptime: Duration, now: Timestamp, isShort: Bool = false, send: ([RaftMessage]) -> Void,
+        write: (LogWrite) -> Void
     ) throws(MemberError) -> Effects {
         // Turns follow each other within a heartbeat. After a suspend, renewals are still waiting to be read.
         let grace = self.configuration.electionTimeout / 2
@@ -205,6 +212,7 @@ package struct MemberCore: ~Copyable {
         self.leaseTime += max(.zero, min(uptime, pausedSince + grace) - self.uptime)
         self.uptime = uptime
         self.now = now
+        let puts = self.store.counts.puts
         let hasTicked = self.advanceTime()
         self.resumeTardy()
         for event in events {
@@ -225,7 +233,7 @@ package struct MemberCore: ~Copyable {
         self.respondToMoves()
         if let failure { throw failure }
         try self.collectWatchMessages()
-        try self.maintain()
+        try self.maintain(newRows: self.store.counts.puts &- puts, defersCommit: isShort)
         var effects = Effects()
         swap(&effects, &self.effects)
         return effects
@@ -234,6 +242,15 @@ package struct MemberCore: ~Copyable {
     /// Whether the last turn left committed entries to apply; see ``MemberConfiguration/appliedBytesPerTurn``. Turns without
     /// events should follow until it is false, so that entries do not arrive faster than they are applied.
     package var isApplying: Bool { self.raft.committed > self.store.appliedIndex && self.raft.hasReady }
+
+    /// The most requests, or entries, that a short turn handles.
+    package static var shortTurnLimit: Int { 4 }
+
+    /// Whether the entries that the next turn may apply are few and quick. None is applied in the turn that appends it.
+    package var hasShortBacklog: Bool {
+        self.lastSlowEntry <= self.store.appliedIndex
+            && self.raft.lastIndex <= self.store.appliedIndex + UInt64(Self.shortTurnLimit)
+    }
 
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
@@ -431,9 +448,10 @@ package struct MemberCore: ~Copyable {
         }
     }
 
-    private mutating func maintain() throws(MemberError) {
+    private mutating func maintain(newRows: UInt64, defersCommit: Bool) throws(MemberError) {
         do throws(StoreError) {
-            if self.store.isCompacting { try self.store.compactionStep(limit: 2000) }
+            // Requests wait for a step, so it is small, but it grows with the load to remove rows faster than they are added.
+            if self.store.isCompacting { try self.store.compactionStep(limit: 100 + 8 * Int(min(newRows, 250))) }
         } catch {
             throw MemberError(.corrupt, error.message)
         }
@@ -451,14 +469,20 @@ package struct MemberCore: ~Copyable {
         self.files.removeUnusedDatabases()
         self.continueDefragmentation()
         if let failure { throw failure }
-        if self.files.wantsSnapshot(self.store.appliedIndex, self.configuration) {
+        let wantsSnapshot = self.files.wantsSnapshot(self.store.appliedIndex, self.configuration)
+        let isCommitDue = wantsSnapshot || self.files.isCommitDue(uptime: self.uptime)
+        self.hasDeferredCommit = isCommitDue && defersCommit
+        if wantsSnapshot, !defersCommit {
             try self.files.snapshot(self.store, self.storage)
             self.catchingUp.compact(self.storage, through: self.files.lastSnapshot, self.raft.status, self.configuration)
-        } else {
-            try self.files.commitIfDue(self.store, uptime: self.uptime)
+        } else if isCommitDue, !defersCommit {
+            try self.files.commit(self.store, uptime: self.uptime)
         }
         try self.migrateStorage()
         self.effects.databaseSync = self.files.beginSyncIfDue(uptime: self.uptime)
+        if self.effects.databaseSync != nil {
+            self.storage.trim(applied: self.store.appliedIndex, self.raft.status, self.configuration)
+        }
     }
 
     /// The database as it stands now, with all that was applied, to be read while the member goes on.

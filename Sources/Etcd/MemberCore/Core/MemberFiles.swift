@@ -37,6 +37,9 @@ final class MemberFiles {
     /// Rows, bytes and time after which the database is committed. What is not committed is in the log. The member's thread
     /// copies a commit's pages to the page cache, so larger commits would delay requests.
     private static let (commitRows, commitBytes, commitInterval) = (20_000, 4_000_000, Duration.seconds(5))
+    /// While the disk keeps up, commits are smaller still.
+    private static let earlyCommitBytes = 256 << 10
+    private static let earlyCommitInterval = Duration.milliseconds(50)
 
     init(
         log: WriteAheadLog, place: MemberDirectory, backend: BoltBackend, _ configuration: MemberConfiguration,
@@ -61,12 +64,11 @@ final class MemberFiles {
     /// A store was just loaded from the database.
     func recordLoaded(_ store: borrowing Store) { self.committedRevision = store.revision }
 
-    func commitIfDue(_ store: borrowing Store, uptime: Duration) throws(MemberError) {
-        guard self.backend.changes > 0 else { return }
-        let isDue =
-            self.backend.changes >= Self.commitRows || self.backend.changedBytes >= Self.commitBytes
-            || uptime - self.committedAt >= Self.commitInterval
-        if isDue { try self.commit(store, uptime: uptime) }
+    func isCommitDue(uptime: Duration) -> Bool {
+        guard self.backend.changes > 0 else { return false }
+        let (bytes, age) = (self.backend.changedBytes, uptime - self.committedAt)
+        return self.backend.changes >= Self.commitRows || bytes >= Self.commitBytes || age >= Self.commitInterval
+            || self.sync == nil && bytes >= Self.earlyCommitBytes && age >= Self.earlyCommitInterval
     }
 
     /// Makes what was applied visible to read transactions, and requests a sync.
