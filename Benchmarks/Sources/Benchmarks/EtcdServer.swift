@@ -282,14 +282,7 @@ final class EtcdServer {
     }
 
     /// User and system time of all members since their start, in seconds.
-    var cpuSeconds: Double {
-        self.processes.map { process in
-            var (clock, time) = (clockid_t(), timespec())
-            guard unsafe clock_getcpuclockid(process.processIdentifier, &clock) == 0 else { return 0 }
-            unsafe clock_gettime(clock, &time)
-            return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
-        }.reduce(0, +)
-    }
+    var cpuSeconds: Double { self.processes.map(\.cpuSeconds).reduce(0, +) }
 
     /// The same of the first member's threads that have this name.
     func cpuSeconds(ofThreads name: String) -> Double {

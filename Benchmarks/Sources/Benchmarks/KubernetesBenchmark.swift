@@ -14,8 +14,16 @@ enum KubernetesBenchmark: Benchmark {
                 "one list of \(KubernetesLoad.keysPerResource) keys per second, in pages of \(KubernetesLoad.pageSize).",
             ] + Comparison.notes(settings))
         for members in [1, 3] {
+            let size = members == 1 ? "1 member" : "\(members) members"
+            let paced = "\(size), 1000 a second"
+            if settings.selects(paced) {
+                // Long enough for several commits and snapshots in each round.
+                var settings = settings
+                settings.seconds *= 5
+                try await self.addRow(paced, members: members, rate: 1000, settings, to: &table)
+            }
             for milliseconds in [0, 2, 10] {
-                let title = "\(members == 1 ? "1 member" : "\(members) members"), sync +\(milliseconds) ms"
+                let title = "\(size), sync +\(milliseconds) ms"
                 guard settings.selects(title) else { continue }
                 try await self.addRow(title, members: members, delay: .milliseconds(milliseconds), settings, to: &table)
             }
@@ -24,13 +32,15 @@ enum KubernetesBenchmark: Benchmark {
     }
 
     private static func addRow(
-        _ title: String, members: Int, delay: Duration, _ settings: Settings, to table: inout Table
+        _ title: String, members: Int, delay: Duration = .zero, rate: Int? = nil, _ settings: Settings, to table: inout Table
     ) async throws {
         let servers = try await EtcdServer.both(
             settings, members: members, syncDelay: delay > .zero ? .init(delay: delay) : nil)
         var loads: [EtcdServer.Engine: KubernetesLoad] = [:]
         for server in servers {
-            loads[server.engine] = try labelingFailure("\(title), \(server.engine)") { try KubernetesLoad(port: server.port) }
+            loads[server.engine] = try labelingFailure("\(title), \(server.engine)") {
+                try KubernetesLoad(port: server.port, rate: rate)
+            }
         }
         let row = try await Comparison.row(title, servers, settings) { server in
             try labelingFailure("\(title), \(server.engine)") { try loads[server.engine]!.round(seconds: settings.seconds) }

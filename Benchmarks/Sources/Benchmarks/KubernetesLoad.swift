@@ -18,6 +18,8 @@ final class KubernetesLoad: Sendable {
     private static let values = (0..<33).map { filler($0, 2048 + 256 * $0) }
 
     private let port: Int
+    /// Time between two transactions of a resource; nil to write as fast as the cluster responds.
+    private let interval: Duration?
     private let watchers = WatchReader()
     /// The lease that events are currently written with.
     private let lease = Atomic<Int64>(0)
@@ -25,8 +27,10 @@ final class KubernetesLoad: Sendable {
     private let revisions = Mutex(resources.map { _ in [Int64](repeating: 0, count: keysPerResource) })
 
     /// Starts the watches, then creates and updates every key, so that the first round has revisions to compact.
-    init(port: Int) throws {
+    /// - Parameter rate: Transactions per second; nil for no limit.
+    init(port: Int, rate: Int? = nil) throws {
         self.port = port
+        self.interval = rate.map { .seconds(Self.resources.count) / $0 }
         let watches = Self.resources.indices.map {
             [WatchCreateRequest(key: Self.prefix($0), rangeEnd: Self.prefixEnd($0), prevKv: true)]
         }
@@ -81,7 +85,7 @@ final class KubernetesLoad: Sendable {
         var sent = [Int](repeating: 0, count: writers)
         var latencies: [Double] = []
         func current(_ writer: Int) -> Int { (writer + sent[writer] * writers) % keys.count }
-        try RawConnection(port: self.port, method: "KV/Txn").pipeline(clients: writers) { writer in
+        try RawConnection(port: self.port, method: "KV/Txn").pipeline(clients: writers, interval: self.interval) { writer in
             guard sent[writer] < limit / writers, ContinuousClock.now < deadline else { return nil }
             let (index, lease) = (current(writer), hasLease ? self.lease.load(ordering: .relaxed) : 0)
             return TxnRequest(

@@ -102,6 +102,7 @@ let all: [any Benchmark.Type] = [
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
     ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
     CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self, TxnRangesBenchmark.self,
+    IdleBenchmark.self,
 ]
 
 @main

@@ -53,3 +53,13 @@ func residentMegabytes(of pid: String, field: String = "VmRSS") -> Double {
     let line = status.split(separator: "\n").first { $0.hasPrefix(field) } ?? ""
     return (line.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap { Double($0) } ?? 0) / 1024
 }
+
+extension Process {
+    /// User and system time since the start, in seconds.
+    var cpuSeconds: Double {
+        var (clock, time) = (clockid_t(), timespec())
+        guard unsafe clock_getcpuclockid(self.processIdentifier, &clock) == 0 else { return 0 }
+        unsafe clock_gettime(clock, &time)
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+    }
+}

@@ -42,28 +42,37 @@ struct ResponseSummary {
 }
 
 extension RawConnection {
-    /// Runs `clients` closed-loop clients on this connection and the calling thread, each with one unary call in flight.
+    /// Runs `clients` clients on this connection and the calling thread, each with at most one unary call in flight.
     ///
     /// - Parameters:
+    ///   - interval: Time between any two calls; nil to call again as soon as a response arrives. If no client is idle
+    ///     when a call is due, the wait for one counts towards its latency.
     ///   - request: Returns the next request of the client with this index, or nil to stop that client.
     ///   - completed: Receives the index of the client, its response and the latency in seconds.
-    func pipeline(clients: Int, request: (Int) -> [UInt8]?, completed: (Int, ResponseSummary, Double) throws -> Void) throws {
+    func pipeline(
+        clients: Int, interval: Duration? = nil, request: (Int) -> [UInt8]?,
+        completed: (Int, ResponseSummary, Double) throws -> Void
+    ) throws {
         var calls: [Int: (client: Int, start: ContinuousClock.Instant, response: ResponseSummary)] = [:]
-        var idle = Array(0..<clients)
+        var due = ContinuousClock.now
+        var idle = (0..<clients).map { (client: $0, since: due) }
         while true {
-            for client in idle {
+            while !idle.isEmpty, due <= .now {
+                let (client, since) = idle.removeFirst()
                 guard let message = request(client) else { continue }
-                calls[self.enqueue([message], ends: true)] = (client, .now, ResponseSummary())
+                let start = interval != nil && since > due ? due : .now
+                calls[self.enqueue([message], ends: true)] = (client, start, ResponseSummary())
+                due += interval ?? .zero
             }
-            idle.removeAll(keepingCapacity: true)
-            guard !calls.isEmpty else { return }
+            guard !calls.isEmpty || !idle.isEmpty else { return }
             try self.flush()
+            guard idle.isEmpty || self.waitForBytes(until: due) else { continue }
             _ = try self.read { calls[$0]?.response.append($1) }
             let now = ContinuousClock.now
             for stream in self.endedStreams {
                 guard let call = calls.removeValue(forKey: stream) else { continue }
                 try completed(call.client, call.response, (now - call.start).seconds)
-                idle.append(call.client)
+                idle.append((call.client, now))
             }
         }
     }

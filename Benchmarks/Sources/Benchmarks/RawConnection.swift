@@ -130,6 +130,13 @@ final class RawConnection {
         return response
     }
 
+    /// Returns false if no bytes have arrived by `deadline`.
+    func waitForBytes(until deadline: ContinuousClock.Instant) -> Bool {
+        var descriptor = pollfd(fd: self.socket, events: Int16(POLLIN), revents: 0)
+        let milliseconds = max(0, ((deadline - .now).seconds * 1000).rounded(.up))
+        return unsafe poll(&descriptor, 1, Int32(milliseconds)) > 0
+    }
+
     /// Waits for bytes, and gives `data` the payload of each DATA frame with its stream.
     ///
     /// - Returns: False where a call has ended.
