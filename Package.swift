@@ -27,7 +27,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Gateway", "EtcdWire Platform"),
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
-        Module("EtcdClient", "Certificates EtcdAPI EtcdWire Platform GRPCCore GRPCNIOTransportHTTP2Posix NIOCore"),
+        Module(
+            "EtcdClient", "Certificates EtcdAPI EtcdWire Platform GRPCCore GRPCNIOTransportHTTP2Posix",
+            "NIOCore NIOHPACK NIOHTTP2 NIOPosix"),
         Module("MemberCore", "Bolt Digests Domain EtcdWire Platform Raft Store WriteAheadLog YAML"),
         Module(
             "Member",
@@ -244,7 +246,7 @@ let libraries: [(url: String, version: Version, products: String)] = [
     ("https://github.com/apple/swift-crypto", "4.5.2", "Crypto CryptoExtras"),
     ("https://github.com/apple/swift-log", "1.16.2", "Logging"),
     ("https://github.com/apple/swift-nio", "2.101.2", "NIOCore NIOEmbedded NIOHTTP1 NIOPosix NIOTLS NIOWebSocket"),
-    ("https://github.com/apple/swift-nio-http2", "1.46.0", "NIOHPACK"),
+    ("https://github.com/apple/swift-nio-http2", "1.46.0", "NIOHPACK NIOHTTP2"),
     ("https://github.com/apple/swift-nio-ssl", "2.37.6", "NIOSSL"),
     ("https://github.com/grpc/grpc-swift-2", "2.4.3", "GRPCCore"),
     ("https://github.com/grpc/grpc-swift-nio-transport", "2.9.2", "GRPCNIOTransportHTTP2Posix"),

@@ -127,6 +127,7 @@ public final class ClusterController: Sendable {
                 self.clusterMetrics.forget(namespace, name)
                 return .done
             }
+            watchdog.expect(key, after: pause)
             return .again(after: pause)
         } catch let error as ObjectStoreError where error.code == .conflict {
             return .again(after: .milliseconds(20))

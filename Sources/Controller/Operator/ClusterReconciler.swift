@@ -22,6 +22,7 @@ public final class ClusterReconciler: Sendable {
     private let log: Logger
     private let events: EventRecorder
     private let jobs: JobRunner
+    private let idle: IdleClusters?
     private let baseDirectory: String
     /// Whether this controller may act now: false once its election lease may have ended.
     private let mayAct: @Sendable () -> Bool
@@ -34,7 +35,8 @@ public final class ClusterReconciler: Sendable {
     /// - Parameters:
     ///   - baseDirectory: What relative paths of a spec are relative to, if nothing was recorded at its creation: absolute.
     ///   - zones: The rules of a time zone, by IANA name.
-    ///   - onJobCompletion: Receives the store key of a cluster whose job has ended, so that its next turn need not wait.
+    ///   - onJobCompletion: Receives the store key of a cluster whose job has ended, or that is no longer idle, so that
+    ///     its next turn need not wait. Without it, idle clusters notice changes late.
     public init(
         objects: ObjectStore, executor: any ActionExecutor, clock: any WallClock, baseDirectory: String,
         requests: @escaping RequestSource, zones: @escaping @Sendable (String) -> ZoneRules?,
@@ -42,6 +44,9 @@ public final class ClusterReconciler: Sendable {
         onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
     ) {
         self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
+        self.idle = (executor as? any IdleClusters.Monitor).map {
+            IdleClusters(monitor: $0, clock: clock, wake: onJobCompletion)
+        }
         self.objects = objects
         self.events = EventRecorder(objects: objects)
         self.executor = executor
@@ -64,9 +69,13 @@ public final class ClusterReconciler: Sendable {
         guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
             self.memories.withLock { $0[key] = nil }
             self.jobs.cancel(Set(JobKind.allCases), of: key)
+            self.idle?.forget(key)
             return nil
         }
-        guard !cluster.metadata.isHeldByOthers else { return nil }
+        guard !cluster.metadata.isHeldByOthers else {
+            self.idle?.forget(key)
+            return nil
+        }
         guard self.mayAct() else { return DecisionBuilder.steadyInterval }
         cluster = try await self.recordBaseDirectory(cluster)
         let stored = cluster
@@ -82,10 +91,11 @@ public final class ClusterReconciler: Sendable {
         var requests = try await self.requests(cluster)
         let others = requests.removeOthers(than: cluster)
         let now = self.time(&memory)
-        let decision = decide(
-            DecisionInput(
-                cluster: cluster, requests: requests, observed: observed, memory: memory, jobs: jobs, now: now,
-                zones: cluster.spec.zones(self.zones)))
+        let input = DecisionInput(
+            cluster: cluster, requests: requests, observed: observed, memory: memory, jobs: jobs, now: now,
+            zones: cluster.spec.zones(self.zones))
+        var decision = decide(input)
+        if self.idle?.record(input, decision) == true { decision.requeueAfter = IdleClusters.interval }
         self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
@@ -102,7 +112,10 @@ public final class ClusterReconciler: Sendable {
     public func waitForJobs() async { await self.jobs.wait() }
 
     /// Cancels all background jobs. Call it after the last turn.
-    public func shutDown() async { await self.jobs.shutDown(grace: .seconds(5)) }
+    public func shutDown() async {
+        self.idle?.forgetAll()
+        await self.jobs.shutDown(grace: .seconds(5))
+    }
 
     /// Starts members on their own data though the store takes no writes: that needs no intent, and is always safe.
     private func startUnstored(_ decision: Decision, _ observed: ObservedCluster, on cluster: EtcdCluster) async {

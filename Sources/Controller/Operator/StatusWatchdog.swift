@@ -16,6 +16,8 @@ final class StatusWatchdog: Sendable {
     /// Starts to watch a cluster, unless it is watched already.
     func watch(_ key: String) { self.checks.withLock { $0[key] = $0[key] ?? 0 } }
     func refreshed(_ key: String) { self.checks.withLock { $0[key] = 0 } }
+    /// Does not count the time for which the next turn is meant to wait.
+    func expect(_ key: String, after pause: Duration) { self.checks.withLock { $0[key]? -= Int(pause / Self.interval) } }
     func forget(_ key: String) { self.checks.withLock { $0[key] = nil } }
 
     /// Runs until the task is cancelled.

@@ -22,15 +22,7 @@ struct GRPCConnection: Sendable {
             guard !endpoints.isEmpty else { throw EndpointError("", "no endpoint is given") }
             self.targets = .success(
                 try endpoints.map { text throws(EndpointError) in
-                    let endpoint = try Endpoint(text)
-                    var shown = credentials
-                    if endpoint.scheme == .http {
-                        // In clear text there are no certificates.
-                        shown = credentials?.user.map {
-                            ClientCredentials(certificate: nil, key: nil, authorities: nil, user: $0)
-                        }
-                    }
-                    return GRPCConnector.Target(endpoint: endpoint, credentials: shown)
+                    GRPCConnector.Target(try Endpoint(text), as: credentials)
                 })
         } catch {
             self.targets = .failure(EtcdError(.invalidArgument, "\(error)", isUnsent: true))

@@ -137,3 +137,11 @@ public final class GRPCConnector: EtcdConnector {
 
     private static let closed = EtcdError(.unavailable, "the connector is closed", isUnsent: true)
 }
+
+extension GRPCConnector.Target {
+    /// Leaves the certificates out for a plaintext endpoint.
+    init(_ endpoint: Endpoint, as credentials: ClientCredentials?) {
+        let user = credentials?.user.map { ClientCredentials(certificate: nil, key: nil, authorities: nil, user: $0) }
+        self.init(endpoint: endpoint, credentials: endpoint.scheme == .http ? user : credentials)
+    }
+}

@@ -53,7 +53,7 @@ final class MemberTransport: Sendable {
         }
     }
 
-    private static func security(for target: GRPCConnector.Target) throws(EtcdError) -> ClientSecurity? {
+    static func security(for target: GRPCConnector.Target) throws(EtcdError) -> ClientSecurity? {
         guard target.endpoint.scheme == .https else { return nil }
         let credentials = target.credentials
         do throws(CertificateError) {

@@ -34,7 +34,7 @@ enum Architecture {
 
     /// Protocol requirements of libraries, which no code of ours names.
     static let usedByLibraries: Set<String> = [
-        "CodingKeys", "deserialize", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
+        "channelActive", "CodingKeys", "deserialize", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
     ]
 
     /// The modules that have only pure functions and state machines.

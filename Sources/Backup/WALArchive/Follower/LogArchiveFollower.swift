@@ -15,6 +15,9 @@ actor LogArchiveFollower {
     /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
     private var goal: Int64 = 0
     private var events: [WatchEvent] = []
+    /// The newest known entry when the last watch began, and how many more are skipped while no entry follows. Watches never
+    /// stop entirely, since a member that reports no new revision may lag.
+    private var lastWatch: (index: UInt64, skips: Int) = (0, 0)
     /// Whether the archive has caught up, so that it will receive all that the stream reports from now on.
     private var isReady = false
     /// The archive on this machine.
@@ -84,6 +87,11 @@ actor LogArchiveFollower {
             self.timelineEnd = nil
         }
         self.source = source
+        return self.observation
+    }
+
+    func confirmCommit(_ index: UInt64, at time: Timestamp) -> ArchiveObservation? {
+        if let commit = self.source.commit, commit.index == index, commit.time < time { self.source.commit?.time = time }
         return self.observation
     }
 
@@ -238,9 +246,15 @@ actor LogArchiveFollower {
         self.isReady = false
     }
 
-    /// Where the next watch starts; nil while the archive has not caught up.
+    /// Where the next watch starts; nil while the archive has not caught up, or the log has not grown.
     func nextWatch() -> (endpoints: [String], credentials: ClientCredentials?, revision: Int64)? {
         guard self.isReady, !self.source.endpoints.isEmpty else { return nil }
+        let index = max(self.source.commit?.index ?? 0, self.local?.position.index ?? 0)
+        if self.nextRevision > 0, self.lastWatch.index == index, self.lastWatch.skips > 0 {
+            self.lastWatch.skips -= 1
+            return nil
+        }
+        self.lastWatch = (index, 0)
         return (self.source.endpoints, self.source.credentials, self.nextRevision)
     }
 
@@ -265,6 +279,7 @@ actor LogArchiveFollower {
         if response.created {
             self.goal = response.header.revision
             self.events = []
+            if self.nextRevision > self.goal { self.lastWatch.skips = 30 }
             return self.nextRevision > self.goal
         }
         self.events += response.events

@@ -35,6 +35,8 @@ public final class LogArchives: Sendable {
         var route: Source.Route
         var follower: LogArchiveFollower
         let latest = LatestObservation()
+        /// Separate, so that a pending confirmation does not keep a new source from the follower.
+        let confirmed = LatestObservation()
         var tasks: [Task<Void, Never>]
         /// Where the archive is sent to a bucket: who does, in which of the tasks.
         var sending: (sender: ArchiveSender, task: Task<Void, Never>)?
@@ -235,6 +237,18 @@ public final class LogArchives: Sendable {
         }
     }
 
+    /// Notes that the commit index that was last passed to ``follow(_:_:_:)`` was still the newest at a later time.
+    /// - Returns: Whether the archive reaches that index, and has no problem that is new since then.
+    package func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool {
+        guard let following = self.state.withLock({ $0.followed[key] }) else { return false }
+        let known = following.latest.value
+        let archive = await following.confirmed.refresh(within: Self.timeout, self.clock) { [follower = following.follower] in
+            await follower.confirmCommit(index, at: time)
+        }
+        guard let archive, archive.position.index >= index else { return false }
+        return archive.failure == nil && archive.loss == known?.loss && archive.disagreement == known?.disagreement
+    }
+
     private func sender(for route: Source.Route) -> ArchiveSender? {
         guard let bucket = route.bucket else { return nil }
         let thread = self.thread(named: "archives.send", for: route.root)
@@ -319,6 +333,8 @@ public final class LogArchives: Sendable {
 private final class LatestObservation: Sendable {
     private let state = Mutex<(value: ArchiveObservation?, isPending: Bool)>((nil, false))
 
+    var value: ArchiveObservation? { self.state.withLock { $0.value } }
+
     /// Asks for a new state, unless the last request is still pending, and returns the newest one there is after `limit`.
     func refresh(
         within limit: Duration, _ clock: any WallClock, _ ask: @escaping @Sendable () async -> ArchiveObservation?
@@ -333,6 +349,6 @@ private final class LatestObservation: Sendable {
                 self.state.withLock { $0 = (value, false) }
             }
         }
-        return self.state.withLock { $0.value }
+        return self.value
     }
 }

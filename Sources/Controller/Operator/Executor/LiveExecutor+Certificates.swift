@@ -7,8 +7,8 @@ internal import Synchronization
 /// What the controller shows members, by client URL.
 final class Credentials: Sendable {
     private let known = Mutex<[String: ClientCredentials]>([:])
-    /// Clusters whose authentication was seen to be enabled, and until when that counts.
-    private let users = Mutex<[String: Duration]>([:])
+    /// Clusters whose authentication was seen to be enabled, and until which uptime or commit index that counts.
+    private let users = Mutex<[String: (end: Duration, index: UInt64)]>([:])
     /// Client URLs of members that are not ours yet: they may accept other certificates than ours do.
     private let adopted = Mutex<Set<String>>([])
 
@@ -67,9 +67,13 @@ final class Credentials: Sendable {
         return self.known.withLock { known in endpoints.filter { known[$0] == known[first] } }
     }
 
-    func hasUsers(_ cluster: String, at uptime: Duration) -> Bool { self.users.withLock { ($0[cluster] ?? uptime) > uptime } }
+    func hasUsers(_ cluster: String, at uptime: Duration, index: UInt64) -> Bool {
+        self.users.withLock { $0[cluster] }.map { uptime < $0.end || index == $0.index } ?? false
+    }
 
-    func rememberUsers(of cluster: String, until end: Duration) { self.users.withLock { $0[cluster] = end } }
+    func rememberUsers(of cluster: String, until end: Duration, index: UInt64) {
+        self.users.withLock { $0[cluster] = (end, index) }
+    }
 }
 
 extension LiveObserver {

@@ -80,15 +80,17 @@ extension LiveObserver {
         }
     }
 
-    /// See ``ObservedCluster/isAuthEnabled``. Each question may become an entry of etcd's log, so a yes counts for a minute.
+    /// See ``ObservedCluster/isAuthEnabled``. Each question may become an entry of etcd's log, so a yes counts for a minute,
+    /// and for as long as the log has no other new entry.
     func isAuthEnabled(of cluster: EtcdCluster, _ observed: ObservedCluster, _ leader: String?) async -> Bool? {
         if observed.userRefusal != nil || observed.probes.contains(where: \.needsUser) { return true }
         guard cluster.spec.auth != nil, let member = observed.member(named: leader) else { return nil }
         let now = self.clock.uptime()
         let key = "\(cluster.storeKey) \(cluster.metadata.uid) \(cluster.status.clusterID ?? "")"
-        if self.credentials.hasUsers(key, at: now) { return true }
+        let index = observed.probes.first { $0.name == leader }?.status?.raftIndex ?? 0
+        if self.credentials.hasUsers(key, at: now, index: index) { return true }
         let isEnabled = try? await self.connect([member.endpoint], timeout: Self.probeTimeout).isAuthEnabled()
-        if isEnabled == true { self.credentials.rememberUsers(of: key, until: now + .seconds(60)) }
+        if isEnabled == true { self.credentials.rememberUsers(of: key, until: now + .seconds(60), index: index + 1) }
         return isEnabled
     }
 }

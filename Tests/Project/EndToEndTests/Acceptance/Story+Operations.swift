@@ -12,6 +12,14 @@ extension Story {
         try await self.apply()
     }
 
+    /// The cluster is left alone until the controller treats it as idle. The next step shows that it notices writes again.
+    func stayIdle() async throws {
+        try await self.waitUntilReady()
+        try await Task.sleep(for: .seconds(80))
+        try await self.waitUntilBackedUp(SystemClock().now())
+        try #require(try await self.cluster().isSettled(self.replicas))
+    }
+
     func loseMember() async throws {
         let status = try await self.waitUntilReady().status
         let leader = try #require(status.members.first { $0.name == status.leader })

@@ -71,6 +71,7 @@ final class Story {
 
     private func runSteps() async throws {
         try await self.perform("create", self.create)
+        if isLongRun, self.external == nil { try await self.perform("stay idle", self.stayIdle) }
         try await whilst([self.clients.runWriter, self.clients.runWatcher]) {
             try await self.perform("start the clients", self.checkClaims)
             for (name, step) in self.external.map(self.steps(of:)) ?? self.steps {

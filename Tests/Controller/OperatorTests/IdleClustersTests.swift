@@ -1,0 +1,121 @@
+import Backups
+import ClusterState
+import EtcdAPI
+import EtcdWire
+import Platform
+import Resources
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Operator
+@testable import Planning
+
+@Suite("Idle clusters")
+struct IdleClustersTests {
+    private final class FakeMonitor: IdleClusters.Monitor {
+        let polls = Mutex<[String: @Sendable (StatusPollEvent) -> Void]>([:])
+        let confirmations = Mutex<[Timestamp]>([])
+        let isArchiveHealthy = Mutex(true)
+        let wakes = Mutex(0)
+
+        func pollStatus(
+            at endpoint: String, of cluster: EtcdCluster, onEvent: @escaping @Sendable (StatusPollEvent) -> Void
+        ) -> (@Sendable () -> Void)? {
+            self.polls.withLock { $0[endpoint] = onEvent }
+            return { self.polls.withLock { $0.removeValue(forKey: endpoint) }?(.ended) }
+        }
+
+        func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool {
+            let isHealthy = self.isArchiveHealthy.withLock { $0 }
+            self.confirmations.withLock { $0.append(time) }
+            return isHealthy
+        }
+
+        func send(_ event: StatusPollEvent, from endpoint: String) { self.polls.withLock { $0[endpoint] }?(event) }
+    }
+
+    private let monitor = FakeMonitor()
+    private let clock = TestClock()
+    private let idle: IdleClusters
+    private var wakes: Int { self.monitor.wakes.withLock { $0 } }
+    private var polls: Int { self.monitor.polls.withLock { $0.count } }
+
+    init() {
+        self.idle = IdleClusters(monitor: self.monitor, clock: self.clock) { [monitor] _ in monitor.wakes.withLock { $0 += 1 } }
+    }
+
+    /// Runs a turn, and lets as much time pass as the reconciler would. Returns whether that was the long interval.
+    private func turn(_ play: inout Play) -> Bool {
+        let input = play.input
+        let isIdle = self.idle.record(input, play.step())
+        if isIdle { play.now = input.now + IdleClusters.interval }
+        self.clock.advance(by: play.now - input.now)
+        return isIdle
+    }
+
+    private func settle(_ play: inout Play) -> Bool { (0..<200).contains { _ in self.turn(&play) } }
+
+    @Test("A changed status or a broken connection starts a turn, once", arguments: [false, true])
+    func interruption(isBroken: Bool) throws {
+        var play = Play()
+        #expect(self.settle(&play))
+        #expect(self.polls == 3 && self.clock.uptime() >= IdleClusters.settlingTime + IdleClusters.interval)
+        let member = play.status.members[0]
+        var status = try #require(play.input.observed.probes.first { $0.name == member.name }?.status)
+        self.monitor.send(.status(status, requestedAt: .now), from: member.endpoint)
+        #expect(self.wakes == 0)
+        status.leader = 0
+        self.monitor.send(isBroken ? .ended : .status(status, requestedAt: .now), from: member.endpoint)
+        #expect(self.wakes == 1 && self.polls == 0)
+        #expect(!self.turn(&play))
+    }
+
+    @Test("A spec change ends the polling")
+    func specChange() {
+        var play = Play()
+        #expect(self.settle(&play))
+        play.cluster.spec.replicas = 5
+        play.cluster.metadata.generation += 1
+        #expect(!self.turn(&play))
+        #expect(self.polls == 0 && self.wakes == 0)
+        #expect(self.settle(&play))
+        #expect(self.polls == 5)
+    }
+
+    @Test("Scheduled snapshots are taken as early as without idling")
+    func schedule() {
+        var play = Play { $0.backup = BackupSpec() }
+        play.cluster.spec.backup?.schedule = "*/7 * * * *"
+        var control = play
+        let end = play.now + .seconds(1500)
+        var idleTurns = 0
+        while play.now < end { idleTurns += self.turn(&play) ? 1 : 0 }
+        while control.now < end { control.step() }
+        let times = play.model.snapshots.map(\.labels.takenAt)
+        #expect(times.count >= 3 && times == control.model.snapshots.map(\.labels.takenAt))
+        #expect(idleTurns > 40)
+    }
+
+    @Test("The recovery point advances to the oldest response of a full round, and an archive problem starts a turn")
+    func archive() async throws {
+        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        cluster.spec.backup?.archive = ArchiveSpec()
+        let baseline = IdleClusters.Baseline(uid: "", generation: 1, statuses: ["a": StatusResponse(), "b": StatusResponse()])
+        #expect(!self.idle.record(baseline, of: cluster))
+        self.clock.advance(by: IdleClusters.settlingTime)
+        #expect(self.idle.record(baseline, of: cluster))
+        func respond(_ endpoint: String) { self.monitor.send(.status(StatusResponse(), requestedAt: .now), from: endpoint) }
+
+        respond("a")
+        let first = self.clock.now()
+        self.clock.advance(by: .seconds(3600))
+        respond("b")
+        try await waitUntil("the round is confirmed") { self.monitor.confirmations.withLock { !$0.isEmpty } }
+        #expect(self.monitor.confirmations.withLock { $0.map { $0 <= first } } == [true] && self.wakes == 0)
+
+        self.monitor.isArchiveHealthy.withLock { $0 = false }
+        ["a", "b"].forEach(respond)
+        try await waitUntil("the cluster is woken") { self.wakes == 1 }
+    }
+}
