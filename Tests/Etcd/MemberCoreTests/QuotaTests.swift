@@ -32,14 +32,14 @@ struct QuotaTests {
 
     @Test("A member that replays the history of a full cluster raises no alarm, whenever a write reaches it", arguments: 0..<12)
     func replayedHistory(steps: Int) throws {
-        // The history is longer than the 4 MB after which a replay commits the database.
+        // The history exceeds the quota by more than the 4 MB that a replay may leave uncommitted.
         let cluster = try CoreCluster(3) { ($0.quotaBytes, $0.appliedBytesPerTurn) = (3_900_000, 100_000) }
         #expect(try cluster.run { cluster.leader != nil })
         let leader = try #require(cluster.leader)
         let late = (leader + 1) % 3
         cluster.cutOff = [late]
         // Writes that arrive together all pass the quota check, which makes the history that long.
-        let burst = (0..<45).map { _ in cluster.call(leader, Self.put) }
+        let burst = (0..<85).map { _ in cluster.call(leader, Self.put) }
         #expect(try cluster.run { burst.allSatisfy { cluster.answers[$0] != nil } })
         try Self.fill(cluster, leader)
         let disarm = AlarmRequest(action: .deactivate, memberID: cluster.machines[leader].id, alarm: .noSpace)
