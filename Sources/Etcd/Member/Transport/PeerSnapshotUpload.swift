@@ -138,6 +138,8 @@ final class PeerSnapshotUpload {
     // MARK: Stalls and failures
 
     private func checkProgress() {
+        // A check that was already due still runs after it is cancelled. Nothing may follow the response.
+        guard self.respond != nil else { return }
         switch self.stalls.check() {
         case .progressed where self.reportsProgress:
             let head = HTTPResponseHead(version: .http1_1, status: .processing)
