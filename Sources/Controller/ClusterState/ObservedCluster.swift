@@ -120,6 +120,9 @@ public struct MemberProbe: Sendable, Hashable {
     public var needsUser = false
     /// Whether it was seen to reach a quorum all the same; see ``LiveExecutor``.
     public var reachesQuorum = false
+    /// Whether the controller's credentials are at fault. A member without a quorum cannot check a password, so it refuses the
+    /// right one too.
+    package var rejectsCredentials: Bool { self.needsUser && self.reachesQuorum }
 
     public init(name: String, status: StatusResponse?, failure: String? = nil) {
         self.name = name

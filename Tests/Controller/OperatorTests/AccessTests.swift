@@ -73,6 +73,17 @@ struct AccessTests {
             play.status.blocked.contains { $0.action == "Restore" && $0.reason.contains("orders-1 is running, but refuses") })
     }
 
+    @Test("A login that fails for lack of a quorum does not blame the password, and hung members are restarted")
+    func loginWithoutQuorum() {
+        var play = Self.settled { $0.recovery.quorumLossMode = .approve }
+        play.model.agreements[0].users = .forAll
+        for name in ["orders-2", "orders-3"] { play.model.change(name) { $0.isHung = true } }
+        #expect(play.run { $0.status.phase == .quorumLost })
+        #expect(Self.condition("AuthenticationRequired", play)?.status == .unknown)
+        #expect(play.run { Self.condition("Quorate", $0)?.status == .true })
+        #expect(Set(play.actionNames) == ["Restart"], "\(play.actionNames)")
+    }
+
     @Test("Where etcd refuses changes alone, none of members is begun, and the rest goes on")
     func changesRefused() {
         var play = Self.settled { $0.maintenance.compaction = .periodic(retention: .seconds(60)) }
@@ -151,6 +162,7 @@ struct AccessTests {
         let observed = await Self.observe(connector)
         #expect(observed.probes.map(\.isRefusal) == [true] && observed.probes.map(\.needsUser) == [true])
         #expect(observed.probes.map(\.reachesQuorum) == [hasQuorum])
+        #expect(observed.probes.map { $0.failure?.contains("a login needs a quorum") } == [!hasQuorum])
         #expect(observed.membership == nil)
     }
 

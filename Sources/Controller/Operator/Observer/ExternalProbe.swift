@@ -38,7 +38,7 @@ package struct ExternalProbe: Sendable {
         if external.failure == nil, probes.allSatisfy({ $0.status?.isLearner == true }) {
             external.failure = "only learners respond, and they serve no linearizable reads: add a voting member's endpoint"
         }
-        observed.userRefusal = probes.allSatisfy { $0.status == nil } ? probes.first(where: \.needsUser)?.failure : nil
+        observed.userRefusal = probes.allSatisfy { $0.status == nil } ? probes.first(where: \.rejectsCredentials)?.failure : nil
 
         if let member = Self.best(of: probes) {
             await self.readCluster(at: member, into: &observed, &external)

@@ -129,7 +129,9 @@ struct MemberReader: Sendable {
             probe.isRefusal = error.code == .unauthenticated || error.needsUser
             probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
-            if error.needsUser { probe.reachesQuorum = await self.isAnswered(RangeRequest(key: [0])) }
+            guard error.needsUser else { return probe }
+            probe.reachesQuorum = await self.isAnswered(RangeRequest(key: [0]))
+            if !probe.reachesQuorum { probe.failure = "a login needs a quorum, and none was reached (\(error))" }
         }
         return probe
     }

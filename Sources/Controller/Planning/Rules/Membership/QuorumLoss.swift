@@ -87,7 +87,10 @@ extension MembershipRules {
     }
 
     /// Whether a member says that there is no leader. While all are silent, it may be the controller that hears nothing.
-    private var isLeaderMissed: Bool { self.view.voters.contains { $0.response?.leader == 0 } }
+    /// With authentication, such a member cannot report its status, because nobody can log in.
+    private var isLeaderMissed: Bool {
+        self.view.voters.contains { if case .user = $0.refusal { !$0.reachesQuorum } else { $0.response?.leader == 0 } }
+    }
 
     /// Restarts members that run and have not answered for long: one a turn, and each once.
     private mutating func restartSilent(_ survivors: [MemberView]) -> RuleResult? {

@@ -20,6 +20,7 @@ extension SecurityRules {
         switch refusal {
         case .certificates:
             self.certificateProblem?.message ?? "both sides accept each other's certificates from spec.tls"
+        case .user where self.userRefusal == nil: "the members have a quorum: check the network between their peer URLs"
         case .user: self.userRemedy
         case .stranger: "no other program listens on that port"
         }
@@ -29,7 +30,7 @@ extension SecurityRules {
 extension RuleContext {
     /// What etcd says to a controller that is none of its users; nil where it has no users, or nobody could be asked.
     var userRefusal: String? {
-        self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.needsUser)?.failure
+        self.input.observed.userRefusal ?? self.input.observed.probes.first(where: \.rejectsCredentials)?.failure
     }
 
     /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
