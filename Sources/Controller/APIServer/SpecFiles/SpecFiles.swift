@@ -16,6 +16,8 @@ public actor SpecFiles {
     private var folder: SpecFolder
     /// When the objects are compared with the files although no file has changed: they may have been made anew.
     private var nextReview: Duration?
+    /// The state store's revision before the last review; nil if that review left anything undone.
+    private var reviewedRevision: Int64?
     /// What was last logged of each object.
     private var told: [ResourceIdentity: String] = [:]
     /// Why what the files say of an object is not followed.
@@ -59,6 +61,7 @@ public actor SpecFiles {
     public func follow(_ objects: ObjectStore) async {
         self.folder = self.makeFolder()
         self.nextReview = nil
+        self.reviewedRevision = nil
         self.isFollowing = true
         defer { self.isFollowing = false }
         while !Task.isCancelled {
@@ -75,7 +78,13 @@ public actor SpecFiles {
         let isDue = self.nextReview.map { $0 <= self.clock.uptime() } ?? true
         guard hasChanged || isDue && self.folder.isSettled else { return }
         self.nextReview = self.clock.uptime() + Self.reviewInterval
+        let reviewed = self.reviewedRevision.take()
         do {
+            let revision = try await objects.client.range(RangeRequest(key: Array(SpecRecord.keyPrefix.utf8))).header.revision
+            guard hasChanged || revision != reviewed else {
+                self.reviewedRevision = revision
+                return
+            }
             var beginning = try await SpecFileBaseline.read(objects)
             let isNoted = beginning.wasUsed && !beginning.machines.contains(self.machine)
             var isDone = true
@@ -89,6 +98,7 @@ public actor SpecFiles {
                 _ = try await objects.update(beginning)
             }
             if hasChanged { try await self.forget(objects) }
+            if isDone, self.problems.isEmpty, self.told.isEmpty { self.reviewedRevision = revision }
         } catch {
             self.nextReview = nil
             if !Task.isCancelled { self.log.warning("spec files are waiting for the controller's state store: \(error)") }
