@@ -246,9 +246,10 @@ package struct MemberCore: ~Copyable {
     /// The most requests, or entries, that a short turn handles.
     package static var shortTurnLimit: Int { 4 }
 
-    /// Whether the entries that the next turn may apply are few and quick. None is applied in the turn that appends it.
+    /// Whether the entries that the next turn may apply are few and quick, and so are the reads that it may serve. No entry is
+    /// applied in the turn that appends it.
     package var hasShortBacklog: Bool {
-        self.lastSlowEntry <= self.store.appliedIndex
+        self.lastSlowEntry <= self.store.appliedIndex && self.reads.slowCount == 0
             && self.raft.lastIndex <= self.store.appliedIndex + UInt64(Self.shortTurnLimit)
     }
 

@@ -11,6 +11,15 @@ struct Reads {
         case keepAlive(StreamID, LeaseKeepAliveRequest)
         /// A write that seems to exceed the quota.
         case quota(QuotaCheck)
+
+        /// Whether handling it may scan a range or commit the database.
+        fileprivate var isSlow: Bool {
+            switch self {
+            case .call(_, let request, _): !request.usesSingleKeys
+            case .quota: true
+            case .permission, .keepAlive: false
+            }
+        }
     }
 
     private struct Waiting {
@@ -33,6 +42,8 @@ struct Reads {
     private var askedAt: Duration?
     /// Reads that may be answered once so much is applied.
     private var confirmed: [(index: UInt64, reads: [Waiting])] = []
+    /// How many of the pending reads are too slow for a short turn.
+    private(set) var slowCount = 0
 
     /// Within which a question is asked again: it, or its answer, may have been lost.
     private static var timeout: Duration { .milliseconds(500) }
@@ -45,6 +56,7 @@ struct Reads {
     }
 
     mutating func add(_ read: Read, until deadline: Duration) {
+        if read.isSlow { self.slowCount += 1 }
         self.waiting.append(Waiting(read: read, deadline: deadline))
     }
 
@@ -82,6 +94,7 @@ struct Reads {
             for waiting in next.reads { reads.append(waiting.read) }
             self.confirmed.removeFirst()
         }
+        if self.slowCount > 0 { self.slowCount -= reads.count(where: \.isSlow) }
         return reads
     }
 
@@ -95,6 +108,7 @@ struct Reads {
         if self.asked.allSatisfy(\.reads.isEmpty) { self.asked = [] }
         for place in self.confirmed.indices { self.confirmed[place].reads.removeAll { $0.deadline <= now } }
         if self.asked.isEmpty { self.askedAt = nil }
+        self.slowCount -= late.count(where: \.read.isSlow)
         return late.map(\.read)
     }
 }
