@@ -53,6 +53,10 @@ struct MemberView: Hashable {
     var isLearner: Bool { self.entry?.isLearner ?? (self.response?.isLearner ?? (self.previous?.state == .learner)) }
     /// It answers and follows a leader.
     var isHealthy: Bool { (self.isRunning || self.isUnmanaged) && ((self.response?.leader ?? 0) != 0 || self.reachesQuorum) }
+    /// Whether it is a voter that requires a login, and reached no quorum to check one.
+    var isLoginUnavailable: Bool {
+        if case .user = self.refusal { !self.reachesQuorum && !self.isLearner } else { false }
+    }
     /// It follows a leader, or refuses to say.
     var mayFollow: Bool { self.refusal != nil || (self.response?.leader ?? 0) != 0 }
     /// It was to go when it was last seen, and no list says otherwise: a member of the cluster that a restore replaced, say.

@@ -84,6 +84,27 @@ struct AccessTests {
         #expect(Set(play.actionNames) == ["Restart"], "\(play.actionNames)")
     }
 
+    @Test("A voter that is cut off from its peers is replaced, although it refuses the login")
+    func isolatedVoter() {
+        var play = Self.settled()
+        play.withoutLogin = ["orders-3"]
+        play.step()
+        #expect(Self.condition("AuthenticationRequired", play)?.status == .false)
+        let id = play.model[memberNamed: "orders-3"]?.memberID
+        #expect(play.run { !$0.voters.contains { $0.id == id } })
+    }
+
+    @Test("One failed login restarts no member")
+    func oneFailedLogin() {
+        var play = Self.settled { $0.recovery.quorumLossMode = .approve }
+        for number in 1...3 { play.model.change("orders-\(number)") { $0.isHung = true } }
+        for _ in 0..<100 { play.step() }
+        play.withoutLogin = ["orders-1"]
+        play.step()
+        #expect(play.status.phase == .quorumLost && play.actions.isEmpty, "\(play.actionNames)")
+        #expect(play.run { $0.actionNames == ["Restart"] })
+    }
+
     @Test("Where etcd refuses changes alone, none of members is begun, and the rest goes on")
     func changesRefused() {
         var play = Self.settled { $0.maintenance.compaction = .periodic(retention: .seconds(60)) }
@@ -162,7 +183,7 @@ struct AccessTests {
         let observed = await Self.observe(connector)
         #expect(observed.probes.map(\.isRefusal) == [true] && observed.probes.map(\.needsUser) == [true])
         #expect(observed.probes.map(\.reachesQuorum) == [hasQuorum])
-        #expect(observed.probes.map { $0.failure?.contains("a login needs a quorum") } == [!hasQuorum])
+        #expect(observed.probes.map { $0.failure?.contains("a voter with a quorum") } == [!hasQuorum])
         #expect(observed.membership == nil)
     }
 

@@ -31,6 +31,8 @@ struct Play {
     var recordedRestores: [String]?
     /// The uid of a lost cluster of this name, whose snapshots the store lists as another's.
     var lostUID: String?
+    /// Members that require a login, and reach no quorum to check it.
+    var withoutLogin: Set<String> = []
     var actions: [Action] = []
     var events: [PendingEvent] = []
     /// The time zones that the machine knows.
@@ -58,6 +60,11 @@ struct Play {
         var observed = self.model.observe(self.cluster)
         observed.comparison = self.comparison
         observed.migration = self.migration
+        for (index, probe) in observed.probes.enumerated() where self.withoutLogin.contains(probe.name) {
+            observed.probes[index] = MemberProbe(name: probe.name, status: nil, failure: ModelCluster.userRefusal)
+            observed.probes[index].isRefusal = true
+            observed.probes[index].needsUser = true
+        }
         for index in observed.processes.indices { observed.processes[index].completedRestores = self.recordedRestores }
         if let uid = self.lostUID {
             observed.snapshots?.others = self.model.snapshots.filter { $0.labels.uid == uid }

@@ -130,19 +130,21 @@ struct MemberReader: Sendable {
             probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
             guard error.needsUser else { return probe }
-            probe.reachesQuorum = await self.isAnswered(RangeRequest(key: [0]))
-            if !probe.reachesQuorum { probe.failure = "a login needs a quorum, and none was reached (\(error))" }
+            if let failure = await self.failure(of: RangeRequest(key: [0])), !failure.needsUser {
+                probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
+            } else {
+                probe.reachesQuorum = true
+            }
         }
         return probe
     }
 
-    /// Whether a read is answered, be it with a refusal.
-    private func isAnswered(_ read: RangeRequest) async -> Bool {
+    private func failure(of read: RangeRequest) async -> EtcdError? {
         do {
             _ = try await self.range(read)
-            return true
+            return nil
         } catch {
-            return error.needsUser
+            return error
         }
     }
 }

@@ -12,6 +12,8 @@ public struct Absences: Sendable, Hashable {
     private(set) var silent: [String: Silence] = [:]
     /// For how long the machines or pods of members have been out of sight, by the member's name.
     private(set) var unreachable: [String: Duration] = [:]
+    /// How long each voter has been unable to check a login, by name.
+    private(set) var withoutLogin: [String: Duration] = [:]
 
     /// How long quorum or a machine may be out of sight before that is told: one call that took too long says nothing.
     static let timeout = Duration.seconds(3)
@@ -47,19 +49,22 @@ public struct Absences: Sendable, Hashable {
         self.unhealthy = [:]
         self.silent = [:]
         self.unreachable = [:]
+        self.withoutLogin = [:]
         for member in unreachable { self.unreachable[member] = before.unreachable[member].map { $0 + step } ?? .zero }
         guard let view else { return }
         if !view.isServing { self.quorum = before.quorum.map { $0 + step } ?? .zero }
         for member in view.members where member.name != busy {
-            // A refusal is an answer.
-            if member.refusal != nil {
+            if member.isLoginUnavailable {
+                self.withoutLogin[member.name] = before.withoutLogin[member.name].map { $0 + step } ?? .zero
+            } else if member.refusal != nil {
+                // The fault may be the controller's.
                 if !member.isHealthy { self.unhealthy[member.name] = .zero }
                 continue
             }
             // Without quorum it may be this controller that is cut off. A member that has not joined yet cannot be healthy.
             let counted = view.isQuorate && member.entry != nil ? step : .zero
             if !member.isHealthy { self.unhealthy[member.name] = before.unhealthy[member.name].map { $0 + counted } ?? .zero }
-            guard member.response == nil else { continue }
+            guard member.response == nil, member.refusal == nil else { continue }
             var silence = before.silent[member.name].map {
                 Silence(duration: $0.duration + step, isAfterStart: $0.isAfterStart)
             }

@@ -87,9 +87,10 @@ extension MembershipRules {
     }
 
     /// Whether a member says that there is no leader. While all are silent, it may be the controller that hears nothing.
-    /// With authentication, such a member cannot report its status, because nobody can log in.
+    /// With authentication, such a member cannot report its status, because nobody can log in. One failed login proves nothing.
     private var isLeaderMissed: Bool {
-        self.view.voters.contains { if case .user = $0.refusal { !$0.reachesQuorum } else { $0.response?.leader == 0 } }
+        self.view.voters.contains { $0.response?.leader == 0 }
+            || self.memory.absences.withoutLogin.values.contains { $0 >= self.spec.recovery.quorumLossWaitFor }
     }
 
     /// Restarts members that run and have not answered for long: one a turn, and each once.
