@@ -4,7 +4,7 @@ package import EtcdWire
 package import Resources
 package import Runtimes
 
-/// Why a member that is not silent tells the controller nothing. Nothing is known to be wrong with such a member.
+/// Why a member that responds does not report its status.
 enum Refusal: Hashable {
     /// They do not accept each other's certificates.
     case certificates(String)

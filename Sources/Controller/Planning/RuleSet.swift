@@ -122,6 +122,8 @@ struct RuleSet: Sendable {
         .membership { $0.startMembers() },
         // A member that is being defragmented does not respond, and is not lost.
         .maintenance { $0.awaitDefragmentation() },
+        // The next rule waits while a majority refuses the controller, and a hung member may be the cause of that.
+        .membership { $0.restartHungMembersWithoutAccess() },
         // Members that nobody believes cannot form a quorum.
         .security { $0.restoreTrust() },
     ]

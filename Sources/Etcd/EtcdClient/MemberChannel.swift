@@ -179,13 +179,14 @@ extension MemberChannel {
     ) async throws(CallFailure) -> Value {
         guard let login else { return try await body(nil) }
         let deadline = ContinuousClock.now + limit
-        let first = isEager ? try await self.pass(of: login, by: deadline) : login.pass
+        let cached = login.pass
+        let first = isEager ? try await self.pass(of: login, by: deadline) : cached
         do throws(CallFailure) {
             return try await body(first?.token)
         } catch {
-            // A member waits for the entry that a token names, and one that came to this address with a new cluster waits in
-            // vain: no answer may mean that.
-            if error.error.code == .deadlineExceeded { login.forget(first) }
+            // A member waits for the entry that a token names, so a token of an earlier cluster at this address causes a
+            // timeout. One that was just issued is kept, or a slow member would need a login for every call.
+            if error.error.code == .deadlineExceeded { login.forget(cached) }
             // Without a token the caller is its certificate's common name, which may be no user, or one without rights.
             let wantsLogin = error.error.needsLogin || first?.token == nil && error.error.needsUser
             guard wantsLogin else { throw error }

@@ -4,6 +4,7 @@ import EtcdWire
 import Platform
 import Resources
 import Runtimes
+import Synchronization
 import Testing
 
 @testable import ClusterState
@@ -92,6 +93,32 @@ struct AccessTests {
         #expect(Self.condition("AuthenticationRequired", play)?.status == .false)
         let id = play.model[memberNamed: "orders-3"]?.memberID
         #expect(play.run { !$0.voters.contains { $0.id == id } })
+    }
+
+    @Test("A hung member is restarted while the other two cannot check a login")
+    func majorityWithoutLogin() {
+        var play = Self.settled()
+        play.withoutLogin = ["orders-1", "orders-2"]
+        for number in 1...3 { play.model.change("orders-\(number)") { $0.isHung = true } }
+        #expect(play.run { !$0.actions.isEmpty })
+        for _ in 0..<200 { play.step() }
+        #expect(play.actionNames == ["Restart"] && play.model[memberNamed: "orders-3"]?.isHung == false)
+    }
+
+    @Test("A login that succeeds after the first call timed out is not reported as a refusal")
+    func slowLogin() async {
+        let isLoggedIn = Mutex(false)
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in
+                guard isLoggedIn.withLock({ $0 }) else { throw EtcdError(.invalidArgument, "etcdserver: user name is empty") }
+                return StatusResponse()
+            },
+            range: { _ throws(EtcdError) in
+                isLoggedIn.withLock { $0 = true }
+                return RangeResponse()
+            })
+        let probes = await Self.observe(connector).probes
+        #expect(probes.map { $0.status != nil && !$0.isRefusal && !$0.rejectsCredentials } == [true])
     }
 
     @Test("One failed login restarts no member")

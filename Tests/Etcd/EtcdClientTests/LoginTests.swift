@@ -1,8 +1,9 @@
 import EtcdAPI
-import EtcdClient
 import EtcdWire
 import TestSupport
 import Testing
+
+@testable import EtcdClient
 
 @Suite("Users", .timeLimit(.minutes(5)), .enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))
 struct LoginTests {
@@ -93,6 +94,26 @@ struct LoginTests {
             // etcd leaves the first call without an answer.
             _ = try? await root.range(Self.get)
             #expect(try await root.range(Self.get).kvs.isEmpty)
+            await connector.close()
+        }
+    }
+
+    @Test("A timeout discards a cached token, but not one that was issued for the same call", arguments: EtcdVersion.matrix)
+    func tokenAfterTimeout(version: EtcdVersion) async throws {
+        try await withEtcd(version) { etcd, anonymous in
+            for change in [
+                UserChange.addUser("root", password: "one"), .addRole("root"), .grantRole("root", to: "root"),
+                .enableAuthentication,
+            ] { try await anonymous.changeUsers(change) }
+            let connector = GRPCConnector()
+            let endpoint = try Endpoint(etcd.clientURL)
+            let channel = try connector.channel(to: .init(endpoint: endpoint, credentials: Self.credentials("one")))
+            let timeout = CallFailure(
+                EtcdError(.deadlineExceeded, "no response"), of: endpoint, CallProgress(), timeout: .seconds(1), over: nil)
+            for isKept in [true, false] {
+                try? await channel.asUser(within: .seconds(10)) { _ throws(CallFailure) in throw timeout }
+                #expect((channel.token != nil) == isKept)
+            }
             await connector.close()
         }
     }

@@ -130,7 +130,12 @@ struct MemberReader: Sendable {
             probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
             guard error.needsUser else { return probe }
-            if let failure = await self.failure(of: RangeRequest(key: [0])), !failure.needsUser {
+            let failure = await self.failure(of: RangeRequest(key: [0]))
+            if failure == nil, let status = try? await self.status() {
+                // The login took longer than the first call waited for it.
+                probe = MemberProbe(name: name, status: status)
+                probe.endpoint = endpoint
+            } else if let failure, !failure.needsUser {
                 probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
             } else {
                 probe.reachesQuorum = true

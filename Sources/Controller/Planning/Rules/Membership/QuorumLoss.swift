@@ -54,6 +54,15 @@ extension MembershipRules {
         return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
     }
 
+    /// Restarts hung members while a majority responds but cannot check a login. For example, one voter is cut off from its
+    /// peers, one is healthy, and the third would complete a quorum.
+    mutating func restartHungMembersWithoutAccess() -> RuleResult? {
+        guard self.withheld != nil, let duration = self.memory.absences.quorum,
+            duration >= self.spec.recovery.quorumLossWaitFor, self.isLeaderMissed
+        else { return nil }
+        return self.restartSilent(self.survivors)
+    }
+
     /// A restore would end with a cluster that refuses the controller as well, and could not grow: that is for a person.
     private mutating func leaveRestoreToPerson() -> RuleResult? {
         guard let member = self.view.voters.first(where: { $0.refusal != nil }), let refusal = member.refusal else {

@@ -1,8 +1,8 @@
 internal import ClusterState
 internal import Resources
 
-// Members that refuse the controller. A refusal is an answer: such a member runs, and what is wrong, if anything, is between
-// it and the controller. So it is neither restarted nor replaced, and its cluster is not restored.
+// A member that refuses the controller is running, and the fault may be the controller's. So it is neither restarted nor
+// replaced, and its cluster is not restored. Only a voter that cannot check any login counts as unhealthy: see `Absences`.
 
 extension SecurityRules {
     /// Keeps a cluster that runs from being taken for a lost one, because it does not let the controller in.
