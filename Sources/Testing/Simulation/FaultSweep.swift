@@ -33,12 +33,14 @@ public struct FaultSweep: Sendable {
     }
 
     /// Every effect of every scenario under every fault, scenarios beside each other.
-    public static func everything() async -> Outcome { await self.everything { _, _ in } }
+    public static func everything() async -> Outcome { await self.run(Scenario.all) { _, _ in } }
 
     /// - Parameter progress: Called when a scenario has finished, which takes minutes.
-    package static func everything(progress: @escaping @Sendable (_ scenario: String, Outcome) -> Void) async -> Outcome {
+    package static func run(
+        _ scenarios: [Scenario], progress: @escaping @Sendable (_ scenario: String, Outcome) -> Void
+    ) async -> Outcome {
         await withTaskGroup(of: Outcome.self) { group in
-            for scenario in Scenario.all {
+            for scenario in scenarios {
                 group.addTask {
                     let outcome = await FaultSweep(scenario).run()
                     progress(scenario.name, outcome)

@@ -26,6 +26,7 @@ struct Simulate: AsyncParsableCommand {
               quorate simulate --seed 1 --count 1000 --quiet
               quorate simulate --seed 1 --seconds 480 --quiet --ledger results.ndjson
               quorate simulate --controller
+              quorate simulate --controller --scenario "power lost"
             """)
 
     /// The simulations that a seed decides.
@@ -62,6 +63,17 @@ struct Simulate: AsyncParsableCommand {
 
     @Flag(help: "Simulate the controller instead, injecting each fault at each effect of each scenario.")
     var controller = false
+
+    @Option(name: .customLong("scenario"), help: "With --controller, run only this scenario. May be repeated.")
+    var scenarios: [String] = []
+
+    func validate() throws {
+        guard self.controller || self.scenarios.isEmpty else { throw ValidationError("--scenario needs --controller") }
+        let names = Scenario.all.map(\.name)
+        if let unknown = self.scenarios.first(where: { !names.contains($0) }) {
+            throw ValidationError("no scenario is named \"\(unknown)\"; use one of:\n  \(names.joined(separator: "\n  "))")
+        }
+    }
 
     func run() async throws {
         if self.controller { return try await self.sweep() }
@@ -108,10 +120,11 @@ struct Simulate: AsyncParsableCommand {
     }
 
     private func sweep() async throws {
-        let outcome = await FaultSweep.everything { scenario, outcome in
-            self.show("\(scenario): \(outcome.runs) runs, \(outcome.failures.count) violations", isOK: outcome.failures.isEmpty)
+        let selected = Scenario.all.filter { self.scenarios.isEmpty || self.scenarios.contains($0.name) }
+        let outcome = await FaultSweep.run(selected) { scenario, outcome in
+            let summary = "\(scenario): \(outcome.runs) runs, \(outcome.failures.count) violations"
+            self.show(([summary] + outcome.failures).joined(separator: "\n"), isOK: outcome.failures.isEmpty)
         }
-        for failure in outcome.failures { Terminal.write("\(failure)\n", to: STDOUT_FILENO) }
         guard outcome.failures.isEmpty else {
             throw CommandError(.failed, "\(outcome.failures.count) invariants were violated in \(outcome.runs) runs")
         }
