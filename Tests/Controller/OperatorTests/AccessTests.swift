@@ -214,6 +214,24 @@ struct AccessTests {
         #expect(observed.membership == nil)
     }
 
+    @Test("A rejected password that the client remembers is no evidence of a quorum", arguments: [false, true])
+    func rememberedRejection(hasQuorum: Bool) async {
+        let rejection = EtcdError(
+            .invalidArgument, "etcdserver: authentication failed, invalid user ID or password", isUnsent: true)
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in throw rejection },
+            rangeAs: { user throws(EtcdError) in
+                if user != nil { throw rejection }
+                throw hasQuorum
+                    ? EtcdError(.invalidArgument, "etcdserver: user name is empty") : EtcdError(.deadlineExceeded, "timeout")
+            })
+        let credentials = ClientCredentials(
+            certificate: nil, key: nil, authorities: nil, user: UserLogin(name: "root", password: "wrong"))
+        let url = "http://127.0.0.1:1"
+        let probe = await MemberReader(connector, to: [url], timeout: .seconds(1), as: credentials).probe("orders-1", at: url)
+        #expect(probe.needsUser && probe.reachesQuorum == hasQuorum)
+    }
+
     @Test("Users are noticed where etcd tells everybody how it is")
     func observedChanges() async {
         let refusal = EtcdError(.invalidArgument, "etcdserver: user name is empty")

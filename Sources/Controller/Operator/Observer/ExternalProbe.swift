@@ -79,7 +79,7 @@ package struct ExternalProbe: Sendable {
     }
 
     private func connect(_ endpoint: String) -> MemberReader {
-        MemberReader(connection: self.connector.connect(to: [endpoint], timeout: self.timeout, as: self.credentials))
+        MemberReader(self.connector, to: [endpoint], timeout: self.timeout, as: self.credentials)
     }
 
     /// The probes are named after their endpoints.

@@ -99,16 +99,22 @@ public struct LiveObserver: ClusterObserver {
     /// Asks with what the first of the members accepts.
     func connect(_ endpoints: [String], timeout: Duration, as credentials: ClientCredentials? = nil) -> MemberReader {
         let shown = credentials ?? endpoints.first.flatMap { self.credentials[$0] }
-        return MemberReader(connection: self.connector.connect(to: endpoints, timeout: timeout, as: shown))
+        return MemberReader(self.connector, to: endpoints, timeout: timeout, as: shown)
     }
 }
 
 /// A connection over which members are asked, and nothing is changed.
 struct MemberReader: Sendable {
     private let connection: any EtcdConnection
+    private let connectWithoutUser: @Sendable () -> any EtcdConnection
 
-    init(connection: any EtcdConnection) {
-        self.connection = connection
+    init(_ connector: any EtcdConnector, to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) {
+        self.connection = connector.connect(to: endpoints, timeout: timeout, as: credentials)
+        self.connectWithoutUser = {
+            var anonymous = credentials
+            anonymous?.user = nil
+            return connector.connect(to: endpoints, timeout: timeout, as: anonymous)
+        }
     }
 
     func status() async throws(EtcdError) -> StatusResponse { try await self.connection.status() }
@@ -130,7 +136,11 @@ struct MemberReader: Sendable {
             probe.needsUser = error.needsUser
             // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
             guard error.needsUser else { return probe }
-            let failure = await self.failure(of: RangeRequest(key: [0]))
+            var failure = await Self.readFailure(over: self.connection)
+            if let refusal = failure, refusal.needsUser, refusal.isUnsent {
+                // The client remembers a rejected password and sends nothing, so this refusal may predate a quorum loss.
+                failure = await Self.readFailure(over: self.connectWithoutUser()) ?? refusal
+            }
             if failure == nil, let status = try? await self.status() {
                 // The login took longer than the first call waited for it.
                 probe = MemberProbe(name: name, status: status)
@@ -144,9 +154,10 @@ struct MemberReader: Sendable {
         return probe
     }
 
-    private func failure(of read: RangeRequest) async -> EtcdError? {
+    /// The error of a linearizable read, or nil if it succeeds.
+    private static func readFailure(over connection: any EtcdConnection) async -> EtcdError? {
         do {
-            _ = try await self.range(read)
+            _ = try await connection.range(RangeRequest(key: [0]))
             return nil
         } catch {
             return error

@@ -237,7 +237,10 @@ extension MembershipRules {
         self.state.caughtUp[member.name] = nil
         self.state.abandonedLearners = 0
         self.event("MemberPromoted", "\(member.name) is now a voting member.")
-        if let old { self.event("MemberReplaced", "\(old) was replaced by \(member.name).") }
+        if let old {
+            let id = member.entry.map { " (ID \(String($0.id, radix: 16)))" } ?? ""
+            self.event("MemberReplaced", "\(old) was replaced by the new member \(member.name)\(id).")
+        }
         return self.endOperation("\(member.name) is a member.")
     }
 

@@ -15,9 +15,11 @@ extension MembershipRules {
         let duration = self.memory.absences.quorum ?? .zero
         let overdue = duration >= self.spec.recovery.quorumLossWaitFor
         guard certain || overdue else {
+            let hung = self.hung(of: survivors).joined(separator: ", ")
             return self.wait(
-                "No quorum for \(Int(duration.inSeconds)) s: waiting for members to come back, for up to "
-                    + "\(self.spec.recovery.quorumLossWaitFor.components.seconds) s (spec.recovery.quorumLoss.waitFor).")
+                "No quorum: waiting for members to come back, for up to "
+                    + "\(self.spec.recovery.quorumLossWaitFor.components.seconds) s (spec.recovery.quorumLoss.waitFor)."
+                    + (hung.isEmpty ? "" : " After that, the controller may restart the unresponsive members: \(hung)."))
         }
         if self.status.phase != .quorumLost {
             self.event("QuorumLost", self.lossMessage(survivors, certain: certain), .warning)
@@ -126,10 +128,15 @@ extension MembershipRules {
             + "\(self.name) shows what can be restored."
     }
 
+    /// The names of the members that are running but do not respond.
+    private func hung(of survivors: [MemberView]) -> [String] {
+        survivors.filter { $0.isRunning && !$0.isUnreachable && $0.response == nil && $0.refusal == nil }.map(\.name)
+    }
+
     /// What brings members back whose data is there, if anything does.
     private func lossHint(_ survivors: [MemberView]) -> String {
         let running = survivors.filter { $0.isRunning && !$0.isUnreachable }
-        let silent = running.filter { $0.response == nil && $0.refusal == nil }.map(\.name)
+        let silent = self.hung(of: survivors)
         if self.isLeaderMissed, running.count == self.view.voters.count, silent.isEmpty {
             return "All of them are running, but cannot reach each other: check the network between their peer URLs. "
         }

@@ -18,7 +18,7 @@ extension SecurityRules {
         case (true?, .otherwise):
             return self.act(
                 .changeRootPassword(via: self.view.endpoints),
-                why: "\(auth.place) holds a new root password.",
+                why: "The root password in etcd differs from the one in \(auth.place).",
                 yielding: true)
         default: return nil
         }
