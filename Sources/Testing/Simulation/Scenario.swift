@@ -285,7 +285,8 @@ extension Scenario {
 
     /// As the spec says, and nothing in flight.
     static func isSettled(_ standing: ClusterStanding, _ cluster: EtcdCluster?) -> Bool {
-        guard let cluster else { return false }
+        // The status is out of date after a failed write, so the members are checked too.
+        guard let cluster, standing.hasLeader else { return false }
         let status = cluster.status
         return status.observedGeneration == cluster.metadata.generation && status.phase == .running && status.operation == nil
             && status.readyReplicas == cluster.spec.replicas && standing.nodes.count == cluster.spec.replicas

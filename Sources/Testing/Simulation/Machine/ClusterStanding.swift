@@ -39,6 +39,7 @@ public struct ClusterStanding: Sendable, Hashable {
     public var agreements: [Agreement] = []
     /// File names.
     public var snapshots: [String] = []
+    var hasLeader = false
 
     public subscript(name: String) -> Node? { self.nodes.first { $0.name == name } }
     /// The cluster that serves.
@@ -48,6 +49,7 @@ public struct ClusterStanding: Sendable, Hashable {
 extension Machine {
     var standing: ClusterStanding {
         var standing = ClusterStanding()
+        standing.hasLeader = self.leader != nil
         // What becomes of others' members once they ended is their affair.
         let places = self.places.values.filter { !$0.isForeign || $0.process?.isUp == true }
         standing.nodes = places.sorted { $0.place.name < $1.place.name }.map { place in

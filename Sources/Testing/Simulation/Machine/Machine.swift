@@ -240,7 +240,7 @@ actor Machine {
         return self.clients.violations
     }
 
-    private var leader: SimulatedMember? {
+    var leader: SimulatedMember? {
         self.cluster.members.last { member in
             member.pausedUntil <= self.cluster.now && member.withCore { $0.isLeader } == true
         }
