@@ -28,6 +28,16 @@ struct ScenarioTests {
         #expect(outcome.failures.isEmpty)
     }
 
+    @Test("The cluster takes writes again if the first status write after a power loss fails")
+    func failedStatusWriteAfterPowerLoss() async throws {
+        let scenario = try #require(Scenario.all.first { $0.name == "power lost" })
+        let trace = await scenario.run().trace
+        // Effects count from 1, so the index of the restart is the number of the effect before it.
+        let effect = try #require(trace.lastIndex { $0.contains("Start orders-1") })
+        try #require(trace[effect - 1].contains("/etcdclusters/"))
+        #expect(await scenario.run(FaultPlan([effect: .dropped])).violations.isEmpty)
+    }
+
     @Test("Under overlapping faults the controller never stalls")
     func liveness() async {
         for seed in 1...UInt64(isLongRun ? 20 : 1) {
