@@ -26,7 +26,7 @@ struct Simulate: AsyncParsableCommand {
               quorate simulate --seed 1 --count 1000 --quiet
               quorate simulate --seed 1 --seconds 480 --quiet --ledger results.ndjson
               quorate simulate --controller
-              quorate simulate --controller --scenario "power lost"
+              quorate simulate --controller --scenario restore
             """)
 
     /// The simulations that a seed decides.
