@@ -45,9 +45,12 @@ extension Story {
     }
 
     func etcdctlAsRoot(_ command: String) async throws {
-        await self.clients.refreshEndpoints()
+        // Resolving restarts a port forward, so the clients' resolver would close their connections.
+        let resolve = self.deployment.makeResolver()
+        defer { withExtendedLifetime(resolve) {} }
+        let endpoint = try #require(try await resolve().first).replacing("http:", with: "https:")
         let flags = [
-            "--endpoints=\(self.clients.endpoint)", "--cacert=tls/ca.crt", "--cert=tls/client.crt", "--key=tls/client.key",
+            "--endpoints=\(endpoint)", "--cacert=tls/ca.crt", "--cert=tls/client.crt", "--key=tls/client.key",
             "--user=root:\(Workspace.rootPassword)", "--dial-timeout=2m", "--command-timeout=2m",
         ]
         try await self.workspace.run(["etcdctl"] + flags + command.split(separator: " ").map(String.init))
