@@ -24,6 +24,8 @@ struct FakeRequest: Sendable {
 struct FakeAnswer: Sendable {
     var code = 200
     var body: [UInt8] = []
+    /// Whether the connection closes before the end of the response.
+    var isTruncated = false
 
     static func ok(_ body: [UInt8]) -> FakeAnswer { FakeAnswer(body: body) }
 
@@ -96,12 +98,14 @@ final class FakeController: Sendable {
             case .body(let part): self.request.body += part.readableBytesView
             case .end:
                 let answer = self.controller.reply(to: self.request)
+                let length = answer.body.count + (answer.isTruncated ? 1 : 0)
                 let head = HTTPResponseHead(
                     version: .http1_1, status: .init(statusCode: answer.code),
-                    headers: ["Content-Length": "\(answer.body.count)", "Content-Type": "application/json"])
+                    headers: ["Content-Length": "\(length)", "Content-Type": "application/json"])
                 context.write(self.wrapOutboundOut(.head(head)), promise: nil)
                 context.write(self.wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: answer.body)))), promise: nil)
                 context.writeAndFlush(self.wrapOutboundOut(.end(nil)), promise: nil)
+                if answer.isTruncated { context.close(promise: nil) }
             }
         }
     }

@@ -100,6 +100,38 @@ struct ServiceProxyClientTests {
         #expect(forbidden.status == .unsafe && forbidden.notes.contains("services/proxy"), "\(forbidden.notes)")
     }
 
+    @Test("Only a request with a body asks the API server to close the connection")
+    func connectionReuse() async throws {
+        let post = try await Self.run(user: "{token: t1}", ["objects", "usage", "--cluster", "orders"]).requests.last
+        #expect(post?.method == .POST && post?.headers["connection"] == ["close"])
+        let list = try await Self.run(user: "{token: t1}", ["get", "ec"]).requests.last
+        #expect(list?.headers["connection"] == [])
+    }
+
+    @Test(
+        "A truncated response is reported as a lost connection, with its possible effect",
+        arguments: [
+            ("get ec", "it closed the connection"),
+            ("objects undelete ns/store --cluster orders", "was lost\n"),
+            ("objects undelete ns/store --cluster orders --approve", "was lost, possibly after some writes"),
+            ("restore orders --prefix /a --to-revision 5", "was lost; nothing was written"),
+            ("restore orders --prefix /a --to-revision 5 --approve", "was lost; run the same command"),
+        ])
+    func truncatedResponse(command: String, message: String) async throws {
+        let end = try await Self.run(user: "{token: t1}", command.split(separator: " ").map(String.init)) {
+            $0.path.hasPrefix(Self.proxy) ? FakeAnswer(isTruncated: true) : Self.answer($0)
+        }
+        #expect(end.status == .failed && end.notes.contains(message), "\(end.notes)")
+    }
+
+    @Test("A watch lists again after a proxy closes its connection")
+    func truncatedWatch() async throws {
+        let end = try await Self.run(user: "{token: t1}", ["get", "ec", "--watch"]) {
+            $0.path.contains("watch=true") ? FakeAnswer(isTruncated: true) : Self.answer($0)
+        }
+        #expect(end.requests.count { $0.path.hasSuffix("/etcdclusters") } > 1, "\(end.notes)")
+    }
+
     // MARK: The command line
 
     @Test("Options may stand before the command")

@@ -84,7 +84,7 @@ struct UndeleteCommandTests {
     @Test(
         "How it ends",
         arguments: [
-            ([], .failed, "was lost; nothing was written"),
+            ([], .failed, "was lost; run the same command"),
             ([UndeleteCommandTests.findings("")], .done, ""),
             ([UndeleteCommandTests.findings("abc")], .failed, "was lost; run the same command"),
             ([.failure("no member answers")], .failed, "no member answers"),

@@ -8,6 +8,7 @@ internal import KubernetesOperator
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
+internal import NIOSSL
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -91,7 +92,8 @@ struct ControllerClient: Sendable {
         try await self.follow(.GET, path, receive: receive)
     }
 
-    /// The same for a request that asks for more than to look.
+    /// The same for any method. If the response to a POST breaks off, this returns normally: the caller must check for its
+    /// final event, and report what may have been done.
     func follow(
         _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, receive: ([UInt8]) async throws -> Bool
     ) async throws {
@@ -104,10 +106,8 @@ struct ControllerClient: Sendable {
                         guard try await receive(line) else { return }
                     }
                 }
-            } catch let error
-                where self.proxy != nil && method == .GET && (error is HTTPClientError || error is IOError)
-            {
-                // On the way through Kubernetes connections are cut that are silent for minutes. Whoever follows lists again.
+            } catch let error where Self.isConnectionError(error) && (method == .POST || self.proxy != nil) {
+                // Proxies in front of Kubernetes close idle connections. The caller of a watch lists again.
             }
         }
     }
@@ -124,6 +124,9 @@ struct ControllerClient: Sendable {
         if let body {
             request.headers.add(name: "Content-Type", value: type)
             request.body = .bytes(body)
+            // To reuse an HTTP/1.1 connection, Go's net/http closes the request body when the response begins. If the API
+            // server's proxy has yet to read the end of that body, it then aborts the response.
+            if self.proxy != nil { request.headers.add(name: "Connection", value: "close") }
         }
         let response: HTTPClientResponse
         do {
@@ -139,11 +142,14 @@ struct ControllerClient: Sendable {
         }
         do {
             return try await read(response)
-        } catch let error as HTTPClientError {
-            throw self.unreachable(error)
-        } catch let error as IOError {
-            throw self.unreachable(error)
+        } catch let error where Self.isConnectionError(error) {
+            throw self.unreachable(error is HTTPParserError ? ChannelError.eof : error)
         }
+    }
+
+    /// A connection that closes in the middle of a response is reported by the parser.
+    private static func isConnectionError(_ error: any Error) -> Bool {
+        error is HTTPClientError || error is IOError || error is NIOSSLError || error as? HTTPParserError == .invalidEOFState
     }
 
     /// An API server that does not accept the credentials has done nothing yet: they are read anew, once.

@@ -83,15 +83,11 @@ struct UndeleteCommand {
             let hint = findings.map { "\nTo write the keys of this list:  \(self.approval(of: $0.list))" } ?? ""
             throw CommandError(failure.isRefusal ? .unsafe : .failed, failure.message + (failure.isRefusal ? hint : ""))
         }
-        guard let findings else {
-            throw CommandError(.failed, "the connection to the controller was lost; nothing was written")
-        }
-        guard !findings.list.isEmpty else { return }
-        guard !self.isApproved else {
-            throw CommandError(
-                .failed,
-                "the connection to the controller was lost; run the same command to restore the keys that are "
-                    + "still missing")
+        if findings?.list.isEmpty == true { return }
+        guard let findings, !self.isApproved else {
+            let advice =
+                self.isApproved ? "run the same command to restore the keys that are still missing" : "nothing was written"
+            throw CommandError(.failed, "the connection to the controller was lost; \(advice)")
         }
         throw CommandError.preview("Nothing was written. To write these keys:  \(self.approval(of: findings.list))")
     }

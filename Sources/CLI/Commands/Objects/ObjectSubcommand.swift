@@ -62,11 +62,7 @@ extension ObjectSubcommand {
             try self.print(event, to: output)
             return true
         }
-        do {
-            try await context.client.follow(.POST, path, body: ObjectJSON.encode(request), receive: receive)
-        } catch let error where last != nil && !(error is CommandError || error is CancellationError) {
-            // `finish` reports a stream that broke off.
-        }
+        try await context.client.follow(.POST, path, body: ObjectJSON.encode(request), receive: receive)
         try self.finish(last, plan, cluster: "\(context.client.namespace ?? "default")/\(cluster)")
     }
 
@@ -121,9 +117,8 @@ extension ObjectSubcommand {
         case .plan(let plan)? where !self.request.isApproved:
             if plan.writeCount > 0 { throw CommandError.preview("Nothing was written. To approve:  \(approval)") }
         default:
-            throw CommandError(
-                .failed,
-                "the connection to the controller was lost" + (retry.isEmpty ? "" : ", possibly after some writes" + retry))
+            let effect = self.request.isApproved ? ", possibly after some writes" : ""
+            throw CommandError(.failed, "the connection to the controller was lost" + effect + retry)
         }
     }
 
