@@ -243,9 +243,16 @@ public final class S3Files: BackupFiles {
             case .absent: ["PreconditionFailed"]
             case .unchanged: ["PreconditionFailed", "NoSuchKey"]
             }
-        let response = try self.client.call(request, accepting: refusals) { tries throws(BackupError) in
-            let piece = Piece(size: body.count, sha256: hashes.sha256)
-            return isConditional ? try self.find(name, [piece], tries: tries) : nil
+        let response: S3Response
+        do throws(BackupError) {
+            response = try self.client.call(request, accepting: refusals) { tries throws(BackupError) in
+                let piece = Piece(size: body.count, sha256: hashes.sha256)
+                return isConditional ? try self.find(name, [piece], tries: tries) : nil
+            }
+        } catch {
+            // Otherwise each snapshot would be uploaded in full to a bucket that can neither complete nor delete it.
+            if error.isRefusal, condition != .absent { self.conditions.forget() }
+            throw error
         }
         guard response.code.isEmpty else { throw conflict }
         return try self.file(name, Int64(body.count), response)

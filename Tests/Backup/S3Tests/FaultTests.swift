@@ -175,11 +175,11 @@ import Testing
         let (store, bytes) = (StrictStore(part: 1 << 20), [UInt8](repeating: 7, count: 1 << 20))
         let files = try store.files()
         // The look at the conditions, the beginning, and the part.
-        store.change { $0.faults[4] = .hang }
+        store.change { $0.faults[5] = .hang }
         try Self.upload("orders.snapshot", bytes, files)
         #expect(store.contents == ["backups/etcd/orders.snapshot": bytes])
         let limits = store.state.withLock { $0.limits }
-        #expect(limits[3...5] == [.seconds(10), .seconds(12), .seconds(14)])
+        #expect(limits[4...6] == [.seconds(10), .seconds(12), .seconds(14)])
     }
 
     @Test func pace() {

@@ -34,7 +34,7 @@ extension StrictStore {
             case ("GET", false, false, nil), ("HEAD", false, false, nil): return self.get(request, key, state)
             case ("POST", true, false, nil) where request["delete"] != nil: return self.deleteObjects(body, &state)
             case ("DELETE", false, false, nil):
-                if state.protectedKeys.contains(key) { return StrictAnswer(403, "AccessDenied") }
+                if state.protectedKeys.contains(key) || !state.allowsDeletions { return StrictAnswer(403, "AccessDenied") }
                 state.objects[key] = nil
                 return StrictAnswer(204)
             default: return StrictAnswer(400, "InvalidRequest")
@@ -124,6 +124,7 @@ extension StrictStore {
 
     private func put(_ request: StrictRequest, _ key: String, _ body: [UInt8], _ state: inout State) -> StrictAnswer {
         if let refusal = self.condition(request, key, state) { return refusal }
+        if state.objects[key] != nil, !state.allowsOverwrites { return StrictAnswer(403, "RetentionPolicyNotMet") }
         if state.objects.keys.contains(where: { $0.hasPrefix("\(key)/") || key.hasPrefix("\($0)/") }) {
             state.complaints.append("\(key) is a directory and a file")
         }

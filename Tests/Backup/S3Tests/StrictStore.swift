@@ -67,6 +67,9 @@ final class StrictStore: S3Transport {
         var supportsDeleteObjects = true
         /// Objects that the bucket's policy protects from deletion.
         var protectedKeys: Set<String> = []
+        /// Both are false in a bucket with a retention policy and without versions.
+        var allowsOverwrites = true
+        var allowsDeletions = true
         /// Keys that may not write.
         var readOnlyKeys: Set<String> = []
         /// The encryption headers that the bucket's policy requires.

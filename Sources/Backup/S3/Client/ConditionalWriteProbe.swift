@@ -22,6 +22,9 @@ enum ConditionSupport: Sendable {
 
 /// Finds out with a scratch object which conditional writes a store supports. A header counts only if a write whose condition
 /// holds succeeds, and a write whose condition does not hold is refused.
+///
+/// It also refuses a write-once bucket, in which backups cannot be completed and every attempt would leave objects behind. The
+/// first scratch object stays there, and from then on shows without any new object whether the bucket is still write-once.
 final class ConditionalWriteProbe: Sendable {
     /// The prefix of the scratch objects' names.
     static let prefix = ".quorate-check-"
@@ -29,7 +32,21 @@ final class ConditionalWriteProbe: Sendable {
     private static let recheck = Duration.seconds(3600)
     private static let failed: Set = ["PreconditionFailed", "NoSuchKey"]
 
+    /// With this many scratch objects left over, as by a key that may not delete, the newest one is used again.
+    private static let maxLeftovers = 4
+    private static let refusalBackoff = Backoff(base: .seconds(15), cap: .seconds(300))
+
+    /// That the bucket was found to be write-once.
+    private struct Refusal {
+        var error: BackupError
+        var at: Timestamp
+        /// How many probes in a row found that.
+        var count: Int
+    }
+
     private let client: S3Client
+    /// Locked during a probe, so that concurrent writers do not each leave a scratch object.
+    private let refusal = Mutex<Refusal?>(nil)
     /// By the name of the header.
     private let known = Mutex<[String: (support: ConditionSupport, at: Timestamp)]>([:])
 
@@ -40,23 +57,75 @@ final class ConditionalWriteProbe: Sendable {
 
     func support(of condition: PutCondition) throws(BackupError) -> ConditionSupport {
         guard condition != .always else { return .standard }
-        let (header, now) = (condition == .absent ? "If-None-Match" : "If-Match", self.client.now)
-        if let known = self.known.withLock({ $0[header] }), known.support != .missing || now - known.at < Self.recheck {
-            return known.support
+        let header = condition == .absent ? "If-None-Match" : "If-Match"
+        if let support = self.knownSupport(of: header) { return support }
+        return try self.refusal.withLock { (refusal) throws(BackupError) -> ConditionSupport in
+            if let support = self.knownSupport(of: header) { return support }
+            let now = self.client.now
+            if let refusal, (.zero..<Self.refusalBackoff.longestDelay(after: refusal.count)).contains(now - refusal.at) {
+                throw refusal.error
+            }
+            do throws(BackupError) {
+                let support = try self.probe(condition)
+                self.known.withLock { $0[header] = (support, now) }
+                refusal = nil
+                return support
+            } catch {
+                if error.code == .refused, error.isLasting {
+                    refusal = Refusal(error: error, at: now, count: (refusal?.count ?? 0) + 1)
+                }
+                throw error
+            }
         }
+    }
+
+    /// Makes the next conditional write probe again, because the bucket may have become write-once.
+    func forget() { self.known.withLock { $0 = [:] } }
+
+    private func knownSupport(of header: String) -> ConditionSupport? {
+        guard let known = self.known.withLock({ $0[header] }) else { return nil }
+        return known.support != .missing || self.client.now - known.at < Self.recheck ? known.support : nil
+    }
+
+    private func probe(_ condition: PutCondition) throws(BackupError) -> ConditionSupport {
         var random = SystemRandomNumberGenerator()
-        let key = self.client.place.key(Self.prefix + String(random.next() as UInt64, radix: 16))
-        defer { self.remove(key) }
-        let support = try condition == .absent ? self.probeAbsent(key) : self.probeUnchanged(key)
-        self.known.withLock { $0[header] = (support, now) }
-        return support
+        var key = self.client.place.key(Self.prefix + String(random.next() as UInt64, radix: 16))
+        let leftovers = try self.leftovers()
+        if let newest = leftovers.max(by: { $0.modified < $1.modified }) {
+            // It may belong to another writer's probe. The same bytes do not change its ETag, so that is not disturbed.
+            try self.requireOverwrite(of: newest.name)
+            if leftovers.count >= Self.maxLeftovers { key = newest.name }
+        }
+        let result = Result { () throws(BackupError) in
+            try condition == .absent ? self.probeAbsent(key) : self.probeUnchanged(key)
+        }
+        if let error = self.remove(key), error.isRefusal, (try? self.tag(of: key)) != nil {
+            try self.requireOverwrite(of: key)
+        }
+        return try result.get()
+    }
+
+    /// - Throws: A lasting ``BackupError/Code/refused`` if the store refuses to replace an existing scratch object.
+    private func requireOverwrite(of key: String) throws(BackupError) {
+        do throws(BackupError) { _ = try self.write(key, .standard, .always) } catch {
+            guard error.isRefusal else { throw error }
+            throw BackupError(
+                .refused,
+                "\(self.client.place.uri) is write-once or read-only, and cannot hold backups, which replace and delete "
+                    + "objects. Remove its retention policy, or use versioning with Object Lock instead (\(error.message))",
+                isLasting: true)
+        }
     }
 
     private func probeAbsent(_ key: String) throws(BackupError) -> ConditionSupport {
         let first = try self.write(key, .standard, .absent)
         // After a lost response, the retry is refused because the first attempt succeeded.
         if !first.isEmpty {
-            guard Self.failed.contains(first), try self.tag(of: key) != nil else { return .missing }
+            guard Self.failed.contains(first), try self.tag(of: key) != nil else {
+                // Only an object that exists can show whether the bucket is write-once.
+                _ = try self.write(key, .standard, .always)
+                return .missing
+            }
         }
         return Self.failed.contains(try self.write(key, .standard, .absent)) ? .standard : .missing
     }
@@ -86,21 +155,40 @@ final class ConditionalWriteProbe: Sendable {
     }
 
     /// What stays is swept a day later.
-    private func remove(_ key: String) {
-        _ = try? self.client.call(S3Request(method: "DELETE", key: key, right: "s3:DeleteObject", tries: 2))
+    /// - Returns: Why it could not be removed.
+    @discardableResult
+    private func remove(_ key: String) -> BackupError? {
+        do throws(BackupError) {
+            _ = try self.client.call(S3Request(method: "DELETE", key: key, right: "s3:DeleteObject", tries: 2))
+            return nil
+        } catch {
+            return error
+        }
     }
 
     /// Removes what was left where a program ended in between.
     func sweep(before time: Timestamp) throws(BackupError) {
+        for file in try self.leftovers() where file.modified < time { self.remove(file.name) }
+    }
+
+    /// The scratch objects in the bucket, with their whole keys.
+    private func leftovers() throws(BackupError) -> [BackupFile] {
+        var files: [BackupFile] = []
         var request = S3Request(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
         let query = [("list-type", "2"), ("prefix", self.client.place.key(Self.prefix))]
         request.query = query
         var token: String?
         while let page = ObjectPage(try self.client.call(request).document) {
-            for file in page.files where file.modified < time { self.remove(file.name) }
+            files += page.files.filter { $0.name.hasPrefix(self.client.place.key(Self.prefix)) }
             guard let next = page.next, next != token else { break }
             token = next
             request.query = query + [("continuation-token", next)]
         }
+        return files
     }
+}
+
+extension BackupError {
+    /// Whether the store understood a request, and will not carry it out.
+    var isRefusal: Bool { self.code == .denied || self.code == .refused }
 }
