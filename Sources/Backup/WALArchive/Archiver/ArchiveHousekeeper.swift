@@ -46,6 +46,8 @@ final class ArchiveHousekeeper {
     /// Whether segments that had to stay then may be removable now.
     private var isRetentionDue = false
     private var checkedAt: Timestamp?
+    /// The entry for which no time mark was found, and where the archive ended then. Searching again lists the archive.
+    private var unmarked: (index: UInt64, end: ArchiveEnd)?
     /// The clusters whose archives it has seen being written. A store may be shared with others.
     private var clusterIDs: Set<UInt64> = []
     /// Since when each closed segment that still has pieces has been closed, by its name in the store.
@@ -110,7 +112,10 @@ final class ArchiveHousekeeper {
             // An archive without the snapshot's last entry would date it by its first mark, which a restore does not.
             let start = max(end.location.base + 1, self.findings?.start?.index ?? 0)
             guard let index, start <= index, index <= end.index, self.findings?.mark == nil else { return }
-            self.findings?.mark = try directory.proof(of: index).map { TimeMark(index: index, time: $0.time) }
+            if let unmarked, unmarked.index == index, unmarked.end == end { return }
+            let mark = try directory.proof(of: index)
+            self.findings?.mark = mark.map { TimeMark(index: index, time: $0.time) }
+            self.unmarked = mark == nil ? (index, end) : nil
         }
     }
 
@@ -129,6 +134,7 @@ final class ArchiveHousekeeper {
         }
         self.checkedAt = now
         self.isRetentionDue = true
+        self.unmarked = nil
     }
 
     private func check(

@@ -63,9 +63,11 @@ final class SentRecords: Sendable {
     private struct Seen {
         var sent: Sent?
         var isOut = false
-        /// As an uptime; nil unless the last writing failed.
-        var failedAt: Duration?
+        /// Nil unless the last write failed: what it was, when it failed as an uptime, and how often in a row.
+        var failure: (wanted: Sent, at: Duration, count: Int)?
     }
+
+    private static let backoff = Backoff(base: .seconds(5), cap: .seconds(300))
 
     private let seen = Mutex<[String: Seen]>([:])
 
@@ -73,8 +75,11 @@ final class SentRecords: Sendable {
     func begin(_ wanted: Sent, now: Duration) -> Bool {
         self.seen.withLock { all in
             let seen = all[wanted.record.uid] ?? Seen()
-            guard !seen.isOut, seen.sent != wanted, seen.failedAt.map({ now - $0 >= RemoteListings.pause }) ?? true else {
-                return false
+            guard !seen.isOut, seen.sent != wanted else { return false }
+            if let failure = seen.failure {
+                // A record that has changed, or goes to another store, waits only the shortest delay.
+                let delay = Self.backoff.longestDelay(after: failure.wanted == wanted ? failure.count : 1)
+                guard now - failure.at >= delay else { return false }
             }
             all[wanted.record.uid, default: Seen()].isOut = true
             return true
@@ -83,8 +88,9 @@ final class SentRecords: Sendable {
 
     func end(_ wanted: Sent, isKept: Bool, now: Duration) {
         self.seen.withLock { all in
-            let before = all[wanted.record.uid]?.sent
-            all[wanted.record.uid] = Seen(sent: isKept ? wanted : before, failedAt: isKept ? nil : now)
+            let before = all[wanted.record.uid] ?? Seen()
+            all[wanted.record.uid] =
+                isKept ? Seen(sent: wanted) : Seen(sent: before.sent, failure: (wanted, now, (before.failure?.count ?? 0) + 1))
         }
     }
 }

@@ -11,7 +11,7 @@ internal import Synchronization
 /// that. Every decision builds a catalog, so it gets runs of ordinary segments as one.
 final class ArchiveListings: Sendable {
     private static let lifetime: Duration = .seconds(3600)
-    private static let retryInterval: Duration = .seconds(60)
+    private static let backoff = Backoff(base: .seconds(60), cap: .seconds(900))
 
     /// What a listing depends on.
     private struct Key: Hashable {
@@ -26,6 +26,8 @@ final class ArchiveListings: Sendable {
         /// When the store was asked, by the clock's uptime.
         var askedAt: Duration
         var isPending = true
+        /// How many listings with this key have failed in a row.
+        var failures = 0
         var listing = ArchiveListing()
         /// Every segment of the last listing, and the paths of those that `listing` does not merge.
         var segments: [SegmentSummary] = []
@@ -50,12 +52,13 @@ final class ArchiveListings: Sendable {
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
         let isDue = self.entries.withLock { entries in
             if let entry = entries[uid] {
-                let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.retryInterval
+                let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.backoff.longestDelay(after: entry.failures)
                 if entry.isPending || entry.key == key && now - entry.askedAt < lifetime { return false }
             }
             let last = entries[uid]
             entries[uid] = Entry(
-                key: key, askedAt: now, listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [])
+                key: key, askedAt: now, failures: last?.key == key ? last?.failures ?? 0 : 0,
+                listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [])
             return true
         }
         if isDue {
@@ -70,7 +73,9 @@ final class ArchiveListings: Sendable {
                 self.entries.withLock { entries in
                     entries[uid]?.isPending = false
                     entries[uid]?.listing.failure = reader?.failure
+                    entries[uid]?.failures += 1
                     guard let reader, reader.failure == nil else { return }
+                    entries[uid]?.failures = 0
                     entries[uid]?.segments = reader.segments
                     entries[uid]?.unmerged = nil
                 }

@@ -14,8 +14,8 @@ package final class RemoteListings: Sendable {
     /// How long a bucket's answer counts while this controller changes nothing there. Buckets charge for each request; a
     /// directory is listed at every look.
     static let lifetime: Duration = .seconds(60)
-    /// How long after an error the store is left alone.
-    static let pause: Duration = .seconds(5)
+    /// How long a bucket is left alone after errors.
+    static let backoff = Backoff(base: .seconds(5), cap: .seconds(30))
 
     /// What is known of a store.
     struct Listing: Sendable, Hashable {
@@ -30,6 +30,8 @@ package final class RemoteListings: Sendable {
         var snapshots: SnapshotListing?
         var listedAt: Timestamp?
         var error: BackupError?
+        /// How many listings in a row have failed.
+        var failures = 0
         /// When the store was asked that gave this error.
         var erredAt: Timestamp?
         /// Since when no look found an answer without an error.
@@ -117,7 +119,8 @@ package final class RemoteListings: Sendable {
             let changes = state.changes[key.path] ?? 0
             let isRefresh = seen.askedAt != nil && seen.changes == changes
             if isRefresh, let askedAt = seen.askedAt {
-                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? lifetime : min(lifetime, Self.pause)
+                let pause = Self.backoff.longestDelay(after: seen.failures)
+                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? lifetime : min(lifetime, pause)
                 if uptime - askedAt.uptime < lasts { return nil }
             }
             seen.askedAt = (time, uptime)
@@ -133,6 +136,7 @@ package final class RemoteListings: Sendable {
             guard var seen = state.seen[key], seen.owner == owner else { return }
             seen.isOut = false
             seen.isNews = true
+            seen.failures = (try? response.get()) == nil ? seen.failures + 1 : 0
             switch response {
             case .success(let snapshots):
                 (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)
