@@ -104,6 +104,7 @@ extension BackupError {
             self.init(error.needsIdentity ? .needsIdentity : .damaged, "\(error.path): \(error.reason)")
         } else {
             self.init(error.isStoreAway ? .unavailable : .disk, error.description)
+            self.isOutOfSpace = error.isOutOfSpace
         }
     }
 

@@ -233,6 +233,8 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
     public var message: String
     /// Whether it stays so until a person does something, though its code alone would not say so.
     public var isLasting: Bool
+    /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
+    package var isOutOfSpace = false
 
     public init(_ code: Code, _ message: String, isLasting: Bool = false) {
         self.code = code

@@ -51,7 +51,7 @@ public final class TimeMarker {
             try self.file.write(line, at: self.end)
             try self.file.sync()
         } catch {
-            throw BackupError(.disk, error.description)
+            throw BackupError(error)
         }
         self.end += Int64(line.count)
     }

@@ -33,6 +33,8 @@ public struct DecodingDisk: Disk {
     private let scratch: String
     private let progress: Progress?
     private let cache = Cache()
+    /// Applies to decoded files, and to every file that is written through this disk, such as the database of a restore.
+    package var reserve = FreeSpaceReserve.standard
 
     /// - Parameter scratch: A directory of `disk`, made when it is needed, with room for a decoded snapshot.
     public init(_ disk: any Disk, keyring: Keyring, scratch: String, progress: Progress? = nil) {
@@ -53,7 +55,7 @@ public struct DecodingDisk: Disk {
     ///   program to unpack it.
     public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let file = try self.disk.open(path, mode)
-        guard mode == .read else { return file }
+        guard mode == .read else { return self.reserve.enforced(on: file, in: parentDirectory(of: path)) }
         var isPlain = false
         defer { if !isPlain { try? file.close() } }
         let prefix = try file.read(at: 0, count: 256)
@@ -152,7 +154,8 @@ public struct DecodingDisk: Disk {
 
         mutating func content() throws(DiskError) -> DecodedContent {
             if let made { return made }
-            let made = DecodedContent(self.key, try self.owner.disk.unnamedFile(in: self.owner.scratch))
+            let file = try self.owner.disk.unnamedFile(in: self.owner.scratch)
+            let made = DecodedContent(self.key, self.owner.reserve.enforced(on: file, in: self.owner.scratch))
             self.made = made
             return made
         }

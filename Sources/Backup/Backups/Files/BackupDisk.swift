@@ -24,9 +24,13 @@ public struct BackupDisk: Disk {
     ///   - keeps: For how long, at most, what was fetched is kept after its file was closed. Nil for no time limit, as
     ///     suits a command: then a directory, too, stays as it was when it was first looked at, and is listed once.
     public init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
+        self.init(disk, stores: stores, scratch: scratch, keeps: keeps, reserve: .standard)
+    }
+
+    package init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration?, reserve: FreeSpaceReserve) {
         self.disk = disk
         self.stores = stores
-        self.fetched = FetchedFiles(ScratchBlocks(scratch, disk), keeps: keeps)
+        self.fetched = FetchedFiles(ScratchBlocks(scratch, disk, reserve: reserve), keeps: keeps)
         self.listings = keeps == nil ? Listings() : nil
     }
 
@@ -82,7 +86,7 @@ public struct BackupDisk: Disk {
                 : DiskError.of("open", path) { () throws(BackupError) in try files.stat(name) }
         guard let file = found else { throw DiskError("open", path, ENOENT) }
         // No store has such files, and no place in one is past what can be counted.
-        guard (0...1 << 60).contains(file.size) else { throw DiskError("open", path, EFBIG) }
+        guard (0...1 << 60).contains(file.size) else { throw DiskError("open", path, EOVERFLOW) }
         return StoredFile(path, self.fetched.open(file, of: files), self.fetched)
     }
 
@@ -314,7 +318,7 @@ extension DiskError {
             case .full: ENOSPC
             case .unavailable: EAGAIN
             case .needsIdentity: ENOKEY
-            case .incomplete, .damaged, .disk: EIO
+            case .incomplete, .damaged, .disk: error.isOutOfSpace ? ENOSPC : EIO
             }
         // Whoever prints this names the path already.
         let place = "\(path): "

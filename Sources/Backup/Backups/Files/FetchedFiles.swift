@@ -274,16 +274,23 @@ final class ScratchBlocks: Sendable {
 
     private let directory: String
     private let disk: any Disk
+    private let reserve: FreeSpaceReserve
     private let state = Mutex(State())
 
-    init(_ directory: String, _ disk: any Disk, prefetchSlots: DispatchSemaphore = DispatchSemaphore(value: 6)) {
+    init(
+        _ directory: String, _ disk: any Disk, reserve: FreeSpaceReserve = .standard,
+        prefetchSlots: DispatchSemaphore = DispatchSemaphore(value: 6)
+    ) {
         self.directory = directory
         self.disk = disk
+        self.reserve = reserve
         self.prefetchSlots = prefetchSlots
     }
 
     /// Blocks in another scratch file, for a large download. A scratch file does not shrink while any of its blocks is in use.
-    func separate() -> ScratchBlocks { ScratchBlocks(self.directory, self.disk, prefetchSlots: self.prefetchSlots) }
+    func separate() -> ScratchBlocks {
+        ScratchBlocks(self.directory, self.disk, reserve: self.reserve, prefetchSlots: self.prefetchSlots)
+    }
 
     /// - Returns: The block's place.
     func keep(_ bytes: [UInt8], for path: String) throws(DiskError) -> Int64 {
@@ -301,7 +308,11 @@ final class ScratchBlocks: Sendable {
     private func place() throws(DiskError) -> (any DiskFile, Int64) {
         try self.state.withLock { (state) throws(DiskError) in
             let file: any DiskFile
-            if let made = state.file { file = made } else { file = try self.disk.unnamedFile(in: self.directory) }
+            if let made = state.file {
+                file = made
+            } else {
+                file = self.reserve.enforced(on: try self.disk.unnamedFile(in: self.directory), in: self.directory)
+            }
             state.file = file
             if let place = state.free.popLast() { return (file, place) }
             state.end += 1

@@ -116,7 +116,9 @@ public struct BackupSource: Sendable, Hashable {
             } catch {
                 if error.code == .needsIdentity { throw BackupError(.needsIdentity, error.description) }
                 guard error.code == .disk else { throw BackupError(.damaged, error.what) }
-                throw BackupError(error.isStoreAway ? .unavailable : .disk, error.description)
+                var failure = BackupError(error.isStoreAway ? .unavailable : .disk, error.description)
+                failure.isOutOfSpace = error.isOutOfSpace
+                throw failure
             }
         }
         inventory.skipsUnreadableFiles = self.skipsUnreadableFiles

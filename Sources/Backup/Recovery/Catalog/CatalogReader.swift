@@ -47,6 +47,8 @@ public struct CatalogReader {
     /// only by when they were begun.
     /// - Returns: Whether anything was read. The catalog may then offer another path.
     mutating func dateSnapshots(of path: RecoveryPath) throws(RecoveryError) -> Bool {
+        // Every restore begins here. It must not continue without an archive that only needs more scratch space.
+        if let error = self.unreadableRoots.first(where: \.isOutOfSpace) { throw RecoveryError(error) }
         let first = path.snapshot?.lastEntry ?? 0
         let next = self.catalog[path.clusterID]?.snapshots.first { $0.lastEntry > first }?.lastEntry ?? first
         let places = self.contents.segments.indices.filter { place in
@@ -117,9 +119,10 @@ public struct CatalogReader {
     }
 
     /// Records that a snapshot is damaged, cannot be read, or cannot be decrypted.
-    /// - Throws: If the store is unavailable, or a second snapshot cannot be read: the cause is then not in the snapshots.
+    /// - Throws: If the store is unavailable, this host is out of space, or a second snapshot cannot be read: the cause is then
+    ///   not in the snapshots.
     mutating func reject(_ snapshot: SnapshotManifest, _ error: RecoveryError) throws(RecoveryError) {
-        guard !error.isStoreAway else { throw error }
+        guard !error.isStoreAway, !error.isOutOfSpace else { throw error }
         guard error.code != .needsIdentity else {
             self.unopened[try snapshot.path] = error
             return

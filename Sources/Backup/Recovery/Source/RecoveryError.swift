@@ -30,6 +30,8 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     public var what: String
     /// Whether it is because a backup store does not answer: it may soon do so again.
     public var isStoreAway = false
+    /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
+    package var isOutOfSpace = false
     /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
     var needsVerification = false
 
@@ -62,6 +64,7 @@ extension RecoveryError {
         }
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.isStoreAway = error.isStoreAway
+        self.isOutOfSpace = error.isOutOfSpace
     }
 
     public init(_ error: WALError) {
@@ -78,6 +81,7 @@ extension RecoveryError {
             }
         self.init(code, error.path, at: error.offset, error.message)
         self.isStoreAway = error.cause?.isStoreAway ?? false
+        self.isOutOfSpace = error.cause?.isOutOfSpace ?? false
     }
 
     /// The error of reading a WAL segment that a listing has shown. One that is gone says nothing about damage.
@@ -98,6 +102,7 @@ extension RecoveryError {
             }
         self.init(code, "", error.message)
         self.isStoreAway = error.code == .unavailable
+        self.isOutOfSpace = error.isOutOfSpace
     }
 }
 

@@ -99,7 +99,7 @@ public struct ArchiveInventory {
             verified.last = max(found.last ?? 0, segment.after)
             reason = found.damage ?? reason
         } catch {
-            guard error.code != .unavailable else { throw error }
+            guard error.code != .unavailable, !error.isOutOfSpace else { throw error }
             if error.code == .needsIdentity {
                 guard let damage = try self.storedDamage(of: segment) else { throw error }
                 reason = damage
@@ -128,6 +128,9 @@ public struct ArchiveInventory {
         self.add(marks, to: &verified)
         return verified
     }
+
+    /// Whether a file with this error may be left out. An outage and a lack of scratch space are not faults of the file.
+    private func skips(_ error: DiskError) -> Bool { self.skipsUnreadableFiles && !error.isStoreAway && !error.isOutOfSpace }
 
     private func exists(_ path: String) throws(BackupError) -> Bool {
         do throws(DiskError) { return try PiecedDisk(self.current).stat(path) != nil } catch { throw BackupError(error) }
@@ -309,7 +312,9 @@ public struct ArchiveInventory {
             let directory = ArchiveDirectory(segment.directory, disk: disk)
             return (try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name), nil)
         } catch {
-            guard error.provesDamage || skipsUnreadable && error.code != .unavailable else { throw error }
+            guard error.provesDamage || skipsUnreadable && error.code != .unavailable && !error.isOutOfSpace else {
+                throw error
+            }
             return ([], error.message)
         }
     }
@@ -333,7 +338,7 @@ public struct ArchiveInventory {
             defer { try? file.close() }
             return try file.read(at: 0, count: Int(min(try file.size(), PieceChain.maximumPiece)))
         } catch {
-            guard [ENOENT, ESTALE].contains(error.code) || self.skipsUnreadableFiles && !error.isStoreAway else {
+            guard [ENOENT, ESTALE].contains(error.code) || self.skips(error) else {
                 throw BackupError(error)
             }
             return nil
@@ -361,7 +366,7 @@ public struct ArchiveInventory {
             )
         } catch {
             if error.code == ENOENT { return nil }
-            guard self.skipsUnreadableFiles, !error.isStoreAway else { throw BackupError(error) }
+            guard self.skips(error) else { throw BackupError(error) }
             return .init("its pieces cannot be read: \(error)", lostThrough: nil)
         }
         guard let name = names.max() else { return nil }

@@ -9,7 +9,9 @@ internal import Synchronization
 extension LiveExecutor {
     /// The disk on which one job reads a cluster's backups, with that cluster's identities and no other's. A cluster with its
     /// own credentials reads all of its bucket with them, never with the controller's.
-    func backupDisk(for places: ClusterPaths, progress: DecodingDisk.Progress? = nil) -> any Disk {
+    func backupDisk(
+        for places: ClusterPaths, reserve: FreeSpaceReserve = .standard, progress: DecodingDisk.Progress? = nil
+    ) -> any Disk {
         var disk = self.disk
         if case .s3(let place) = places.backups, place.credentialsSecret != nil, let stores = disk as? BackupDisk {
             disk = stores.reading(bucketOf: place)
@@ -19,7 +21,9 @@ extension LiveExecutor {
         let keyring = Keyring(remedy: remedy) { [disk = self.disk, buckets = self.buckets] () throws(CodecError) in
             try places.identity?.read(disk, buckets) ?? []
         }
-        return DecodingDisk(disk, keyring: keyring, scratch: places.cluster.dataDirectory, progress: progress)
+        var decoding = DecodingDisk(disk, keyring: keyring, scratch: places.cluster.dataDirectory, progress: progress)
+        decoding.reserve = reserve
+        return decoding
     }
 
     /// Refuses to remove snapshots while the spec's identity opens no new one: the old ones may be all that can be restored.

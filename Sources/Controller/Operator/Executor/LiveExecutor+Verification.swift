@@ -89,11 +89,9 @@ extension LiveExecutor {
         _ manifest: SnapshotManifest, _ path: String, in directory: String, _ disk: any Disk, _ clock: any WallClock,
         _ progress: ProgressReport?
     ) throws(RecoveryError) -> SnapshotTrial.Restored {
-        // The members need room there too.
-        let need = (manifest.stored == nil ? 2 : 3) * manifest.sizeBytes + 256 << 20
-        if let free = freeBytes(at: directory), free < need {
-            throw RecoveryError(
-                .disk, directory, "verification needs \(need >> 20) MiB here, and \(free >> 20) MiB are free")
+        let need = (manifest.stored == nil ? 2 : 3) * manifest.sizeBytes
+        if let shortage = FreeSpaceReserve.standard.shortage(writing: need, at: directory) {
+            throw RecoveryError(.disk, directory, "verification needs more space here: \(shortage)")
         }
         let scratch: UndeleteScratch
         do throws(DiskError) {

@@ -1,3 +1,4 @@
+internal import Backups
 internal import Platform
 internal import Recovery
 internal import Runtimes
@@ -5,8 +6,8 @@ internal import Runtimes
 /// The database of a restore, built in full before any member is stopped. It lies in `.restore` of the cluster's data directory
 /// until the first member has it. Every call blocks.
 struct StagedData {
-    /// Bytes that a copy must leave free.
-    private static let reserve: Int64 = 16 << 20
+    /// After how many bytes ``move(_:progress:)`` frees what it has copied.
+    private static let truncationStep: Int64 = 16 << 20
 
     private let parent: String
     private let directory: String
@@ -25,14 +26,13 @@ struct StagedData {
 
     /// Refuses if a database of this size would fill the disk, which members may use too.
     func requireSpace(for sizeBytes: Int64) throws(RecoveryError) {
-        guard let free = freeBytes(at: self.parent), free - Self.reserve < sizeBytes else { return }
-        let needed = (sizeBytes >> 20) + (Self.reserve >> 20) + 1
-        throw RecoveryError(.refused, self.parent, "a copy of the database needs \(needed) MiB, and \(free >> 20) MiB are free")
+        guard let shortage = FreeSpaceReserve.standard.shortage(writing: sizeBytes, at: self.parent) else { return }
+        throw RecoveryError(.refused, self.parent, "a copy of the database needs more space: \(shortage)")
     }
 
     /// Whether a preview may keep a database of this size: its approval makes a copy, and members need space too.
     func canKeepPreview(of sizeBytes: Int64) -> Bool {
-        freeBytes(at: self.parent).map { $0 - Self.reserve >= 2 * sizeBytes } ?? true
+        FreeSpaceReserve.standard.shortage(writing: 2 * sizeBytes, at: self.parent) == nil
     }
 
     /// Moves a database that has no name into the work directory. It is copied from its end, and truncated on the way, so
@@ -44,7 +44,7 @@ struct StagedData {
         let file = try self.disk.open(path, .createNew)
         for offset in stride(from: 0, to: size, by: 1 << 20).reversed() {
             try file.write(try source.read(at: offset, count: 1 << 20), at: offset)
-            if offset.isMultiple(of: Self.reserve) { try source.truncate(to: offset) }
+            if offset.isMultiple(of: Self.truncationStep) { try source.truncate(to: offset) }
             progress(RecoveryProgress(.copying, path, done: size - offset, total: size))
         }
         try file.close()
