@@ -167,6 +167,8 @@ public struct BackupSpec: Sendable, Hashable {
 public struct ArchiveSpec: Sendable, Hashable {
     /// How far the archive may be behind the cluster.
     public var maxLag: Duration = .seconds(5)
+    /// How many bytes of WAL may wait on the controller's host to be uploaded.
+    package var spoolLimit: Int64 = 2 << 30
 
     public init() {}
 }

@@ -30,6 +30,10 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var failure: String?
     /// The path that cannot be accessed because its host is unreachable, if that is the cause of ``failure``.
     package var unreachablePath: String?
+    /// Whether the cause of ``failure`` is that the spool has reached its limit, or its volume's reserve.
+    package var isSpoolFull = false
+    /// When archiving was last paused for that reason. Stays set after it has resumed.
+    package var pausedAt: Timestamp?
     /// What the watch stream reported and the archive lacks.
     public var disagreement: String?
     /// The revision that ``disagreement`` is about. A snapshot at or after it makes up for it.

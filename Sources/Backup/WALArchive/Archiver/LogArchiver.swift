@@ -69,6 +69,8 @@ public final class LogArchiver {
     private let disk: any Disk
     /// Dates entries after they were read. Without it, they get the time at which their round began.
     var clock: (any WallClock)?
+    /// Whether every round closes its segment. A spool keeps its newest closed segment, so this makes it as small as it can be.
+    var closesEverySegment = false
     private var follower: LogFollower?
     private var source = ""
     private var entries = CommittedEntries(after: LogPosition(index: 0, term: 0))
@@ -124,22 +126,31 @@ public final class LogArchiver {
     /// before the first round: only then it is known which archive is continued.
     /// - Parameter index: The last entry that may go; `UInt64.max` for all of an archive that is not written any more.
     public func pruneSpool(_ location: ArchiveLocation, through index: UInt64) throws(ArchiveError) {
-        guard let archive = self.archive, self.pruned[location] != index else { return }
+        if let archive = self.archive { try self.pruneSpool(location, through: index, continuing: archive.location) }
+    }
+
+    /// The same, also while the archiver is closed.
+    /// - Parameter live: The archive that will be continued, which is never removed whole.
+    func pruneSpool(_ location: ArchiveLocation, through index: UInt64, continuing live: ArchiveLocation) throws(ArchiveError) {
+        guard self.pruned[location] != index else { return }
         try ArchiveError.wrapping {
             guard index == .max else {
                 try self.archives.directory(location).prune(through: index)
-                if location == archive.location { try archive.readBase() }
+                if location == live { try self.archive?.readBase() }
                 self.pruned[location] = index
                 return
             }
             // It may have been continued since it was looked at.
-            guard location != archive.location, try self.archives.locations().contains(location) else { return }
+            guard location != live, try self.archives.locations().contains(location) else { return }
             try ArchivesElsewhere(root: self.root, disk: self.disk).add([location])
             try self.archives.sweep()
             try self.archives.retire(location)
             try self.archives.sweep()
         }
     }
+
+    /// How far the open archive is durable, even if the last round could not read its source; nil while none is open.
+    func durableEnd(at now: Timestamp) -> Spooled? { self.spooled ?? self.archive?.spooled(now) }
 
     /// Closes the archive, so that another archiver can continue it.
     public func close() {
@@ -191,7 +202,7 @@ public final class LogArchiver {
         do {
             try archive.append(committed, readAt)
             if let commit, commit.index <= archive.position.index { try archive.complete(commit) }
-            try archive.closeIfDue(readAt)
+            try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
         } catch {
             // What was read may not be in the archive: the next round opens it again, and reads on from where it really ends.
             self.close()
@@ -396,6 +407,10 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
     public var isConflict: Bool
     /// The path that could not be accessed because its host is unreachable, if that is the cause.
     var unreachablePath: String?
+    /// Whether a write on this host failed for lack of space.
+    var isOutOfSpace = false
+    /// See ``BackupError/needsPerson``.
+    var needsPerson = false
 
     public init(_ message: String, isConflict: Bool = false) {
         self.message = message
@@ -406,23 +421,27 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
         self.init(message)
         // EHOSTUNREACH
         if let cause, cause.code == 113 { self.unreachablePath = cause.path }
+        self.isOutOfSpace = cause?.isOutOfSpace ?? false
+    }
+
+    /// Converts an error of a disk, a log or a store.
+    init(wrapping error: any Error) {
+        switch error {
+        case let error as ArchiveError: self = error
+        case let error as WALError: self.init(error.description, cause: error.cause)
+        case let error as BackupError:
+            self.init(error.message)
+            self.isOutOfSpace = error.isOutOfSpace
+            self.needsPerson = error.needsPerson
+        default: self.init("\(error)", cause: error as? DiskError)
+        }
     }
 
     public var description: String { self.message }
 
     /// Runs calls of disks, logs and stores, with their errors as the archive's.
     static func wrapping<Value>(_ body: () throws -> Value) throws(ArchiveError) -> Value {
-        do {
-            return try body()
-        } catch let error as ArchiveError {
-            throw error
-        } catch let error as WALError {
-            throw ArchiveError(error.description, cause: error.cause)
-        } catch let error as BackupError {
-            throw ArchiveError(error.message)
-        } catch {
-            throw ArchiveError("\(error)", cause: error as? DiskError)
-        }
+        do { return try body() } catch { throw ArchiveError(wrapping: error) }
     }
 }
 

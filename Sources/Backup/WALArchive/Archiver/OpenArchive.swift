@@ -154,11 +154,12 @@ final class OpenArchive {
     }
 
     /// Closes the open segment when it is large or old enough, and begins the next.
-    func closeIfDue(_ now: Timestamp) throws {
+    /// - Parameter isForced: Whether to close it as soon as it has an entry.
+    func closeIfDue(_ now: Timestamp, isForced: Bool = false) throws {
         let hasEntries = self.position.index > self.segmentBase.index
         let (age, fill) = (now - self.openedAt, Double(self.log.segmentSize) / Double(self.settings.segmentBytes))
         let isFillingFast = self.settings.uploadDelay.map { age >= $0 && fill >= age / $0 / 2 } ?? false
-        guard hasEntries, fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return }
+        guard hasEntries, isForced || fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return }
         let name = "\(self.log.segment)"
         try self.log.append(WALSnapshot(index: self.position.index, term: self.position.term))
         try self.log.cut()

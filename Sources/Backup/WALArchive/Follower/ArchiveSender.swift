@@ -62,7 +62,11 @@ actor ArchiveSender {
         if await follower.needsRound { await follower.catchUp(clock) }
         while let errand = await follower.errand(now: clock.now(), isLast: true) {
             _ = await self.carryOut(errand, with: follower, clock, isLast: true)
-            if await follower.isSent {
+            if await follower.isPaused, await follower.isSent {
+                // The upload has made room for entries that only the member has.
+                await follower.catchUp(clock)
+                if await follower.isSent { try? await clock.sleep(for: .milliseconds(250)) }
+            } else if await follower.isSent {
                 if isNewest { return }
                 // A member's log may have grown, and may be out of reach by now.
                 await follower.catchUp(clock)
@@ -71,7 +75,7 @@ actor ArchiveSender {
             } else if await follower.needsRound {
                 await follower.catchUp(clock)
             } else {
-                try? await clock.sleep(for: .milliseconds(250))
+                try? await clock.sleep(for: min(max(await follower.retryDelay / 4, .milliseconds(250)), .seconds(4)))
             }
         }
     }
@@ -82,7 +86,9 @@ actor ArchiveSender {
     ) async -> String? {
         switch errand {
         case .send(let spooled):
-            let result = await self.send(spooled, isLast: isLast, now: clock.now())
+            // A paused archiver waits for this upload, so nothing is held back.
+            let isPaused = await follower.isPaused
+            let result = await self.send(spooled, isLast: isLast || isPaused, now: clock.now())
             await follower.receive(result, at: clock.now())
             let news = (try? result.get())?.news ?? []
             return news.isEmpty ? nil : news.joined(separator: "; ")

@@ -17,6 +17,8 @@ actor HousekeepingWorker {
     private let disk: any Disk
     private let thread: WorkerThread
     private var housekeeper: ArchiveHousekeeper?
+    /// How many turns in a row have failed.
+    private var failures = 0
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
@@ -31,6 +33,11 @@ actor HousekeepingWorker {
         self.thread = thread
     }
 
+    /// How long to wait before the next turn. A failed one may have listed the whole archive.
+    var pause: Duration {
+        self.failures == 0 ? .seconds(1) : Backoff(base: .seconds(30), cap: .seconds(900)).longestDelay(after: self.failures)
+    }
+
     /// Does what is due, and reports the result to the follower.
     func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> Report {
         guard let (end, kept) = await follower.housekeepingTask, !Task.isCancelled else { return Report() }
@@ -39,6 +46,7 @@ actor HousekeepingWorker {
             !Task.isCancelled && follower.isWriting(end.location) && !self.holds.isHeld(self.route.storePath)
                 && (try? self.route.requireDirectoryOwnership(on: self.disk)) != nil
         }
+        self.failures = report.failure == nil ? 0 : self.failures + 1
         await follower.receive(report, at: clock.now())
         return report
     }

@@ -31,6 +31,12 @@ actor LogArchiveFollower {
     private var mayHaveMoreRecords = false
     /// How far the archive here was durable after the last round that succeeded.
     private var spooled: Spooled?
+    /// Where the spool ends, as read from the disk while the archiver stays closed for lack of space.
+    private var closedEnd: Spooled?
+    private var spoolPause = SpoolPause()
+    /// How many rounds in a row have run out of space.
+    private var spaceFailures = 0
+    private let reserve: FreeSpaceReserve
     /// How far the archive has come in the backup store; nil while that is not known.
     private var stored: ArchiveEnd?
     private var housekeeping = HousekeepingState()
@@ -48,8 +54,9 @@ actor LogArchiveFollower {
 
     init(
         _ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil,
-        connector: (any EtcdConnector)? = nil
+        connector: (any EtcdConnector)? = nil, reserve: FreeSpaceReserve = .standard
     ) {
+        self.reserve = reserve
         self.connector = connector
         self.thread = thread
         self.source = source
@@ -67,6 +74,7 @@ actor LogArchiveFollower {
         if let remote { seen = remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) }
         guard var seen else { return nil }
         seen.timelineEnd = self.timelineEnd
+        self.spoolPause.add(to: &seen, uploadFailure: self.remote?.lastFailure)
         self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
         return seen
     }
@@ -79,6 +87,7 @@ actor LogArchiveFollower {
     private func closeArchiver() {
         self.writing.withLock { $0 = nil }
         self.archiver.close()
+        self.closedEnd = nil
     }
 
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
@@ -113,7 +122,7 @@ actor LogArchiveFollower {
             self.timelineEnd = end
             return self.failRound(nil)
         } catch {
-            return self.failRound("\(error)")
+            return self.failRound(ArchiveError(wrapping: error))
         }
     }
 
@@ -149,7 +158,7 @@ actor LogArchiveFollower {
             try self.requireOwnership()
             return self.finishRound(try self.archiver.round(following: self.source.log, commit: self.source.commit, now: now))
         } catch {
-            return self.failRound(error.message, unreachablePath: error.unreachablePath)
+            return self.failRound(error)
         }
     }
 
@@ -157,13 +166,16 @@ actor LogArchiveFollower {
     private func beginRound(at now: Timestamp) -> Bool {
         self.now = now
         self.mayHaveMoreRecords = false
-        return !self.isClosed && !self.awaitsBucket
+        return !self.isClosed && !self.awaitsBucket && self.checkSpoolSpace()
     }
 
     private func finishRound(_ progress: LogArchiver.Progress) -> Duration {
         self.observe(progress)
         self.mayHaveMoreRecords = !progress.isAtEndOfLog
         self.spooled = self.archiver.spooled
+        self.closedEnd = nil
+        self.spaceFailures = 0
+        if progress.position.index >= progress.commit { self.spoolPause.end() }
         let location = self.spooled?.location
         self.writing.withLock { $0 = location }
         if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
@@ -173,15 +185,24 @@ actor LogArchiveFollower {
         return progress.position.index < progress.commit ? .zero : self.pause
     }
 
-    private func failRound(_ message: String?, unreachablePath: String? = nil) -> Duration {
+    private func failRound(_ error: ArchiveError?) -> Duration {
         self.writing.withLock { $0 = nil }
+        self.closedEnd = nil
+        if let error, error.isOutOfSpace, self.remote != nil {
+            self.readClosedEnd()
+            self.spoolPause.extend(because: error.message, at: self.now)
+        } else {
+            self.spoolPause.end()
+        }
         if self.local == nil {
             let nowhere = LogPosition(index: 0, term: 0)
             self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: self.now)
         }
-        self.local?.failure = message
-        self.local?.unreachablePath = unreachablePath
-        return max(self.pause, .seconds(1))
+        self.local?.failure = error?.message
+        self.local?.unreachablePath = error?.unreachablePath
+        // Each attempt to write fills the volume again for a moment.
+        self.spaceFailures = error?.isOutOfSpace == true ? self.spaceFailures + 1 : 0
+        return Backoff(base: .seconds(1), cap: .seconds(8)).longestDelay(after: self.spaceFailures)
     }
 
     /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
@@ -195,10 +216,10 @@ actor LogArchiveFollower {
     /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.
     var flushWarning: String? {
         if let unsent = self.unsent { return unsent }
-        guard self.spooled == nil || self.local?.failure != nil || self.mayHaveMoreRecords else { return nil }
+        guard self.spooled == nil || self.local?.failure != nil || self.mayHaveMoreRecords || self.isPaused else { return nil }
         let what = self.source.watched == nil ? "entries of the WAL in \(self.source.log)" : "revisions"
         return "the last \(what) may not be archived: "
-            + (self.local?.failure ?? "the WAL or the backup store could not be read to the end")
+            + (self.spoolPause.cause ?? self.local?.failure ?? "the WAL or the backup store could not be read to the end")
     }
 
     /// Whether the bucket lacks entries of the spool, or has not said what it has.
@@ -290,6 +311,54 @@ actor LogArchiveFollower {
         return self.nextRevision > self.goal
     }
 
+    // MARK: Spool space
+
+    /// Whether the archive is behind because the spool had no room.
+    var isPaused: Bool { self.spoolPause.isActive }
+
+    /// How far the spool is durable, whether or not the last round succeeded.
+    private var durableEnd: Spooled? { self.archiver.durableEnd(at: self.now) ?? self.closedEnd }
+
+    /// Pauses archiving while the spool is at its limit or its volume at the reserve. Nothing is discarded: later entries stay
+    /// with the members, and the archive continues without a gap if they still have them when there is room again.
+    /// - Returns: Whether a round may run.
+    private func checkSpoolSpace() -> Bool {
+        // If the spool cannot be read, the round reports that.
+        guard self.remote != nil, let usage = try? SpoolUsage(of: self.source.root, disk: self.disk) else { return true }
+        let shortage = usage.shortage(limit: self.source.spoolLimit, self.reserve)
+        self.archiver.closesEverySegment = shortage != nil
+        guard let shortage else { return true }
+        self.readClosedEnd()
+        guard let end = self.durableEnd else { return true }
+        // All that can be pruned is gone. The rest can go only after another segment is closed.
+        let isUploaded = self.stored?.location == end.location && self.stored?.index ?? 0 >= end.position.index
+        if isUploaded, usage.closedSegments[end.location, default: 0] <= 1 { return true }
+        self.spoolPause.extend(because: shortage, at: self.now)
+        return false
+    }
+
+    /// Lets the spool be uploaded and pruned without opening the archiver, which may need free space.
+    private func readClosedEnd() {
+        guard self.durableEnd == nil, let clusterID = self.sourceClusterID,
+            let end = try? Spooled.read(self.source.root, of: clusterID, disk: self.disk, now: self.now)
+        else { return }
+        self.closedEnd = end
+        let id = String(end.location.clusterID, radix: 16)
+        var local =
+            self.local.flatMap { $0.clusterID == id ? $0 : nil }
+            ?? ArchiveObservation(
+                base: LogPosition(index: end.location.base, term: 0), position: end.position, clusterID: id, openedAt: self.now)
+        local.position = end.position
+        local.completeUntil = local.completeUntil ?? end.completeUntil
+        self.local = local
+        self.remote?.add(local, at: local.completeUntil ?? self.now)
+    }
+
+    /// The ID that the source's archives are named after; nil while there is no WAL to read it from.
+    private var sourceClusterID: UInt64? {
+        self.source.watched?.timelineID ?? LogIdentity.clusterID(ofLog: self.source.log, self.disk)
+    }
+
     // MARK: Housekeeping
 
     /// What housekeeping works from; nil unless the store is known to have the archive that is being written.
@@ -319,12 +388,10 @@ actor LogArchiveFollower {
     func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
         guard !self.isClosed, self.remote != nil else { return nil }
         guard self.awaitsBucket else {
-            return (self.archiver.spooled ?? (isLast ? self.spooled : nil)).map { .send($0) }
+            return (self.durableEnd ?? (isLast ? self.spooled : nil)).map { .send($0) }
         }
         // Without a log there is nothing to archive yet.
-        guard let clusterID = self.source.watched?.timelineID ?? LogIdentity.clusterID(ofLog: self.source.log, self.disk) else {
-            return nil
-        }
+        guard let clusterID = self.sourceClusterID else { return nil }
         do throws(BackupError) {
             let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
             return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })
@@ -338,7 +405,7 @@ actor LogArchiveFollower {
     var isSent: Bool { !self.awaitsBucket && self.local != nil && self.unsent == nil }
 
     /// Whether the archiver may go on, and has nothing to send yet.
-    var needsRound: Bool { !self.awaitsBucket && self.spooled == nil }
+    var needsRound: Bool { !self.awaitsBucket && self.spooled == nil && self.closedEnd == nil }
 
     /// What only this machine has of the log, for a person to read; nil where that is nothing.
     var unsent: String? { self.remote?.unsent(of: self.local) }
@@ -384,17 +451,17 @@ actor LogArchiveFollower {
     }
 
     private func prune(_ safe: ArchiveSender.Safe) {
+        guard let live = self.durableEnd?.location else { return }
         do throws(ArchiveError) {
-            try self.archiver.pruneSpool(safe.location, through: safe.through)
+            try self.archiver.pruneSpool(safe.location, through: safe.through, continuing: live)
         } catch {
             self.local?.failure = error.message
         }
     }
 
     /// How long to wait before the bucket is asked again.
-    var sendingPause: Duration {
-        let failures = self.remote?.failures ?? 0
-        return failures == 0
-            ? self.pause : max(self.pause, Backoff(base: .seconds(1), cap: .seconds(16)).longestDelay(after: failures))
-    }
+    var sendingPause: Duration { max(self.pause, self.retryDelay) }
+
+    /// Zero unless the last call failed.
+    var retryDelay: Duration { self.remote?.retryDelay ?? .zero }
 }

@@ -65,6 +65,8 @@ public final class LogArchives: Sendable {
         package var writer: StoreWriter?
         /// How the archive is stored in `bucket`.
         package var encoding = Encoding.plain
+        /// How many bytes may wait in `root` to be sent to `bucket`.
+        package var spoolLimit = Int64.max
         /// For an external cluster, whose revisions are read from `endpoints`. `log` and `commit` are not used then.
         package var watched: WatchedCluster?
 
@@ -278,10 +280,8 @@ public final class LogArchives: Sendable {
         _ tell: @escaping @Sendable (String) -> Void
     ) async {
         while !Task.isCancelled {
-            let report = await worker.turn(with: follower, clock)
-            for news in report.news { tell(news) }
-            // A failed turn may have listed the whole archive.
-            try? await clock.sleep(for: .seconds(report.failure == nil ? 1 : 30))
+            for news in await worker.turn(with: follower, clock).news { tell(news) }
+            try? await clock.sleep(for: await worker.pause)
         }
     }
 

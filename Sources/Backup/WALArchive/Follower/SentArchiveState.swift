@@ -12,6 +12,7 @@ struct SentArchiveState: Sendable {
     private struct Failure {
         var message: String
         var since: Timestamp
+        var needsPerson: Bool
     }
 
     /// The store, and the directory on this machine: for people to read.
@@ -29,6 +30,15 @@ struct SentArchiveState: Sendable {
     init(bucket: String, spool: String) {
         self.bucket = bucket
         self.spool = spool
+    }
+
+    /// Why the last upload failed; nil if it succeeded.
+    var lastFailure: String? { self.failure?.message }
+
+    /// How long to wait after failed calls. A store that refuses uploads will do so until somebody changes something.
+    var retryDelay: Duration {
+        let cap: Duration = .seconds(self.failure?.needsPerson == true ? 120 : 16)
+        return self.failures == 0 ? .zero : Backoff(base: .seconds(1), cap: cap).longestDelay(after: self.failures)
     }
 
     // MARK: What happens
@@ -62,7 +72,7 @@ struct SentArchiveState: Sendable {
     mutating func receive(_ error: ArchiveError, at now: Timestamp) {
         self.failures += 1
         guard error.isConflict else {
-            self.failure = Failure(message: error.message, since: self.failure?.since ?? now)
+            self.failure = Failure(message: error.message, since: self.failure?.since ?? now, needsPerson: error.needsPerson)
             return
         }
         // A controller that led before may have been the last to write: what is here is made to follow that.

@@ -81,8 +81,9 @@ extension ArchiveDirectory {
                 let condition = start.map { PutCondition.unchanged($0.tag) } ?? .absent
                 try self.files.put(self.folder + Self.startName, bytes, if: condition)
             } catch {
-                guard error.code == .conflict else { throw error }
-                return false
+                if error.code == .conflict { return false }
+                guard error.isOutOfSpace, self.files is DirectoryFiles else { throw error }
+                try self.writeStart(bytes, reusingTimesOf: catalog.closed.prefix(count).map(\.name), otherwise: error)
             }
             first = kept.name
         }
@@ -99,6 +100,35 @@ extension ArchiveDirectory {
         guard !files.isEmpty, mayRemove() else { return false }
         try self.files.removeInAnyOrder(files)
         return true
+    }
+
+    /// Records a new start on a full volume, by overwriting a file that is about to be removed: that needs no new block or inode.
+    /// An interruption leaves the old start, and segments that lack only their time marks.
+    private func writeStart(
+        _ bytes: [UInt8], reusingTimesOf segments: [String], otherwise error: BackupError
+    ) throws(BackupError) {
+        let spare = "\(self.path)/.\(Self.startName).spare"
+        let isWritten: Bool
+        do throws(DiskError) {
+            let names = Set(try self.disk.list(self.path))
+            for times in segments.map({ $0 + Self.timesSuffix }) where names.contains(times) {
+                // Each replaces the one before it. That frees blocks for file systems that never overwrite in place.
+                try self.disk.rename("\(self.path)/\(times)", to: spare)
+            }
+            isWritten = try self.disk.stat(spare) != nil
+            if isWritten {
+                let file = try self.disk.open(spare, .readWrite)
+                defer { try? file.close() }
+                try file.write(bytes, at: 0)
+                try file.truncate(to: Int64(bytes.count))
+                try file.sync()
+                try self.disk.rename(spare, to: "\(self.path)/\(Self.startName)")
+                try self.disk.syncDirectory(self.path)
+            }
+        } catch {
+            throw BackupError(error)
+        }
+        if !isWritten { throw error }
     }
 
     /// How many of the closed segments may go: none whose pieces are to stay for now. A request to write one that is late

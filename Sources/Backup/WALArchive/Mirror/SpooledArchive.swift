@@ -1,3 +1,5 @@
+internal import Backups
+internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
 
@@ -54,6 +56,8 @@ struct SpooledArchive {
         /// Where the last whole record ends, and the last whole line of its time marks.
         var log: Int64 = 0
         var times: Int64 = 0
+        /// Nil if it has no entries.
+        var lastEntry: LogPosition?
         /// Whether nothing but the rest of an interrupted write follows.
         var isWhole = true
     }
@@ -63,7 +67,10 @@ struct SpooledArchive {
         var end = End()
         var cursor = LogReader.cursor(self.path, segments: [name], disk: self.disk)
         do throws(WALError) {
-            while let item = try cursor.next() { end.log = item.end }
+            while let item = try cursor.next() {
+                end.log = item.end
+                if case .entry(let entry) = item.kind { end.lastEntry = LogPosition(index: entry.index, term: entry.term) }
+            }
         } catch {
             guard error.code != .disk else { throw error }
             end.isWhole = false

@@ -275,6 +275,9 @@ extension ArchiveSpec: Fielded {
         list.field(
             "maxLag", &self.maxLag, .duration(.milliseconds(500)...(.seconds(3600)), wholeMilliseconds: true),
             "How far the WAL archive may lag behind the cluster before a condition reports it.")
+        list.field(
+            "spoolLimit", &self.spoolLimit, .quantity((64 << 20)...Int64.max),
+            "How much WAL may wait on the controller's host to be uploaded. At this size, archiving pauses.")
     }
 }
 

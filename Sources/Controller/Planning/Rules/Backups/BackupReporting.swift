@@ -103,6 +103,8 @@ extension RuleContext {
     /// as a rule: that is told after a minute.
     var storeProblem: (reason: String, message: String)? {
         let observed = self.input.observed
+        // That writes are no longer archived at all matters more, and its message names the store's error too.
+        guard observed.archive?.isSpoolFull != true else { return nil }
         guard let trouble = observed.storeTrouble else { return observed.backupFailure.map { ("StoreUnreadable", $0) } }
         let (error, isAway) = (trouble.error, trouble.error.code == .unavailable)
         if isAway, !error.isLasting, let since = trouble.since, self.now - since < .seconds(60) { return nil }
@@ -125,6 +127,7 @@ extension RuleContext {
     /// Why not every point in time can be restored, as a condition's reason and message.
     var archiveProblem: (reason: String, message: String)? {
         guard let spec = self.spec.backup?.archive else { return nil }
+        if let archive = self.input.observed.archive, archive.isSpoolFull { return ("SpoolFull", archive.failure ?? "") }
         if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {
             return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). Take a snapshot.")
         }
@@ -154,10 +157,27 @@ extension RuleContext {
                 "\(loss.message). \(rest ?? "Take a snapshot: point-in-time recovery is possible from then on.")"
             )
         }
-        if let began = archive.began, self.status.backup.recoveryWindow == nil {
-            return ("ArchiveInterrupted", "\(began). Point-in-time recovery resumes with the next snapshot.")
+        if let cause = self.uncoveredInterruption ?? (window == nil ? archive.began : nil) {
+            return ("ArchiveInterrupted", "\(cause). Point-in-time recovery resumes with the next snapshot.")
         }
         return nil
+    }
+
+    /// Why the WAL archive was interrupted, if no snapshot has been taken since; a sentence without its full stop.
+    var uncoveredInterruption: String? {
+        guard let archive = self.input.observed.archive, let timeline = self.status.currentTimeline,
+            let snapshots = self.input.observed.snapshots?.snapshots.filter({ $0.labels.clusterID == timeline })
+        else { return nil }
+        if let began = archive.began, archive.clusterID == timeline,
+            !snapshots.contains(where: { $0.lastEntry >= archive.base.index })
+        {
+            return began
+        }
+        // After the clock was set back, no snapshot could be later than the pause.
+        guard let pausedAt = archive.pausedAt, pausedAt <= self.now,
+            !snapshots.contains(where: { $0.labels.takenAt.seconds >= pausedAt.seconds })
+        else { return nil }
+        return "Archiving was paused at \(pausedAt), because the spool was full"
     }
 
     /// The reason and message for an archive that fails because a member's host or pod is unreachable, and not its store.
