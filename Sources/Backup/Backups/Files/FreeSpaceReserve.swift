@@ -24,8 +24,8 @@ package struct FreeSpaceReserve: Sendable {
         self.volume = volume
     }
 
-    /// Why `count` more bytes may not be written at a path, as a sentence without its full stop. Nil if they may, or if the free
-    /// space is not known.
+    /// Why `count` more bytes may not be written at a path, as a sentence without its full stop. Nil if they may, or if the
+    /// free space is not known.
     package func shortage(writing count: Int64, at path: String) -> String? {
         guard let (free, total) = self.volume(path) else { return nil }
         let reserve = self.bytes ?? min(total / 4, 1 << 30)

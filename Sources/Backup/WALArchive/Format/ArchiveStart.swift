@@ -102,7 +102,7 @@ extension ArchiveDirectory {
         return true
     }
 
-    /// Records a new start on a full volume, by overwriting a file that is about to be removed: that needs no new block or inode.
+    /// Records a new start on a full volume, by overwriting a file that is about to be removed. That needs no new block.
     /// An interruption leaves the old start, and segments that lack only their time marks.
     private func writeStart(
         _ bytes: [UInt8], reusingTimesOf segments: [String], otherwise error: BackupError

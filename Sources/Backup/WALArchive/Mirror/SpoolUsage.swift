@@ -39,8 +39,8 @@ struct SpoolUsage {
 }
 
 extension Spooled {
-    /// Finds where a spool ends while its archiver is closed, so that it can be uploaded. Unlike opening the archive, this needs
-    /// no free space. It also frees the space of a write that failed halfway. Blocks.
+    /// Finds where a spool ends while its archiver is closed, so that it can be uploaded. Unlike opening the archive, this
+    /// needs no free space. It also frees the space of a write that failed halfway. Blocks.
     /// - Parameter clusterID: The cluster that is archived now. If the spool has no archive of it, another one is chosen.
     /// - Returns: Nil if there is no open segment, it is damaged, or another archiver has it.
     static func read(_ root: String, of clusterID: UInt64, disk: any Disk, now: Timestamp) throws -> Spooled? {
