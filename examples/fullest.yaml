@@ -137,6 +137,7 @@ spec:
       # One snapshot, or a whole backup store with its WAL archive, by path or URI (file:///, s3://). Default: the store above.
       from: ./backups/orders/orders-20261122t230000z.snapshot
       target: {latest: true}         # or revision: 41 | time: 2026-11-22T23:04:05Z | beforeDelete: /orders/2
+      timeline: 6b02f5a1c41d9e07     # only this timeline of the backups; `quorate verify` lists them
       allowDamagedLog: true          # restore up to damage in the WAL archive; by default such a restore is refused
       requestID: "1"                 # a restore runs once; change this to run it again
     # adopt:                         # instead of restore; adopt.yaml and adopt-on-kubernetes.yaml have its other fields

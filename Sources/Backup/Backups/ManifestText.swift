@@ -63,6 +63,8 @@ extension SnapshotManifest {
             object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
         }
         if let id = self.labels.externalClusterID { object["externalClusterID"] = .string(id) }
+        if let id = self.labels.rollbackID { object["rollbackID"] = .string(id) }
+        if let id = self.labels.acceptedRollbackID { object["acceptedRollbackID"] = .string(id) }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
@@ -96,6 +98,8 @@ extension SnapshotManifest {
         self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
         self.labels.completedRestores = reader.object["completedRestores"]?.sequence?.compactMap(\.string) ?? []
         self.labels.externalClusterID = reader.object["externalClusterID"]?.string
+        self.labels.rollbackID = reader.object["rollbackID"]?.string
+        self.labels.acceptedRollbackID = reader.object["acceptedRollbackID"]?.string
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

@@ -27,6 +27,8 @@ package struct RestoreHistory: Sendable, Hashable {
             cluster.metadata.namespace, cluster.metadata.name, name, source.from ?? "", source.target.detail,
             source.isUndo ? "undo" : "", source.requestID ?? "",
         ]
-        return String(FNV1a.checksum(parts.joined(separator: "\0").utf8), radix: 16)
+        // Without a timeline, the fingerprints of earlier versions still match.
+        let timeline = source.timeline.map { [$0] } ?? []
+        return String(FNV1a.checksum((parts + timeline).joined(separator: "\0").utf8), radix: 16)
     }
 }

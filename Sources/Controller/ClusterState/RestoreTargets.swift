@@ -18,6 +18,8 @@ public struct TargetQuery: Sendable, Hashable {
     public var survivors: [String] = []
     /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
     public var from: String?
+    /// The only timeline of the backups to restore from; nil to let the target decide.
+    package var timeline: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.
@@ -41,6 +43,7 @@ public struct TargetQuery: Sendable, Hashable {
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
         return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
+            + (self.timeline.map { [$0] } ?? [])
     }
 
     /// The question, for people.

@@ -128,6 +128,10 @@ extension Alert {
             "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",
             advice: "Take another snapshot, and check the backup store's disk.", part: "BackupVerified"),
+        Alert(
+            "EtcdRolledBack", Self.holds("RollbackDetected", "true"), minutes: 0, .critical,
+            "The cluster was restored or replaced, and may lack data that its earlier backups have.",
+            advice: "Restore the earlier timeline, or accept the rollback as the condition says.", part: "RollbackDetected"),
         // Longer than a day, so that a daily verification has had another attempt.
         Alert(
             "EtcdBackupUnverified", Self.holds("BackupVerified", "unknown"), minutes: 25 * 60, .warning,

@@ -9,6 +9,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var clusterID: String?
     /// Hexadecimal. Only an external cluster has one, because its owner can restore it without changing its cluster ID.
     package var timelineID: String?
+    /// The ID of an external cluster's last rollback, until a snapshot records that the user has accepted it.
+    package var rollbackID: String?
     /// The `--initial-cluster-token` of this incarnation.
     public var token: String?
     /// The leader's name.

@@ -102,6 +102,7 @@ extension EtcdRestore: OneTimeRequest {
         var words = ["quorate restore \(self.spec.clusterRef)"]
         if source.isUndo { words.append("--undo") }
         if let from = source.from { words.append("--from \(Self.quoted(from))") }
+        if let timeline = source.timeline { words.append("--timeline \(Self.quoted(timeline))") }
         switch source.target {
         case .latest: break
         case .revision(let revision): words.append("--to-revision \(revision)")

@@ -201,6 +201,7 @@ private struct Alarm: Sendable {
         Alarm(
             "Available", .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew },
             remedy: { _, _ in "Restore the controller's access to the members. Until then it changes nothing." }),
+        Alarm(RollbackAcceptance.condition, .true, "Rolled back"),
     ]
 
     /// Nothing is lost, and clients are served.

@@ -55,6 +55,42 @@ import WALArchive
         #expect(error?.what.contains("in the gap") == true)
     }
 
+    @Test("After a rollback, the latest point needs a timeline, and other targets name the one that they leave out")
+    func rollback() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("089f8db", in: directory)
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        var source = try #require(try BackupSource(store: "s3://backups", disk: reader))
+        let timelines = CatalogReader(source, disk: reader).catalog.timelines
+        let (earlier, later) = (timelines[0].clusterID, timelines[1].clusterID)
+        func restore(_ target: RestoreTarget, from timeline: String? = nil) throws -> RestoreReport {
+            var request = RestoreRequest(from: [], to: "\(directory.path)/out", target: target)
+            request.backups = source
+            request.timeline = timeline
+            return try Restore.resolve(request, disk: reader)
+        }
+        func label(_ change: (inout SnapshotLabels) -> Void) {
+            for place in source.snapshots.indices where source.snapshots[place].labels.clusterID == later {
+                change(&source.snapshots[place].labels)
+            }
+        }
+        for timeline in [nil, "1"] as [String?] {
+            let error = try #require(throws: RecoveryError.self) { try restore(.latest, from: timeline) }
+            #expect(error.what.contains("\(earlier) (before the rollback") && error.what.contains(later))
+        }
+        let whole = try restore(.latest, from: earlier)
+        #expect(whole.revision == timelines[0].lastKnownEntry && whole.clusterOfBackups == earlier)
+        #expect(try restore(.revision(12), from: earlier).hashKV == 2098504698)
+        #expect(try restore(.revision(12)).omitted.contains { $0.contains(earlier) })
+
+        label { $0.rollbackID = later }
+        #expect(throws: RecoveryError.self) { try restore(.revision(12)) }
+        label { $0.acceptedRollbackID = later }
+        let accepted = try restore(.latest)
+        #expect(
+            accepted.clusterOfBackups == later && accepted.omitted == [] && accepted.notes.contains { $0.contains(earlier) })
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()

@@ -71,6 +71,21 @@ struct BackupsCommandTests {
         }
     }
 
+    @Test("A rollback is accepted only by its ID")
+    func rollback() async throws {
+        var cluster = Samples.cluster()
+        cluster.status.rollbackID = "b2"
+        let response = cluster.json()
+        try await FakeController.run { _ in
+            .ok(response)
+        } _: { controller, address in
+            #expect(await Recorder().run(["backups", "orders", "--accept-rollback", "a1"], at: address) == .unsafe)
+            #expect(!controller.requests.contains { $0.text.contains(RollbackAcceptance.annotation) })
+            #expect(await Recorder().run(["backups", "orders", "--accept-rollback", "b2"], at: address) == .done)
+            #expect(controller.requests.last?.text.contains(#"accept-rollback":"b2""#) == true)
+        }
+    }
+
     @Test("Programs get all of it")
     func documents() async throws {
         let response = Self.report.json()

@@ -257,6 +257,7 @@ struct Maker {
             bootstrap.restore = make.maybe { make in
                 var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
                 source.allowsDamagedLog = make.pick([true, false])
+                source.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
                 source.requestID = make.maybe { $0.text() }
                 return source
             }
@@ -358,6 +359,7 @@ struct Maker {
         status.phase = self.pick(ClusterPhase.allCases)
         status.clusterID = self.maybe { $0.text() }
         status.timelineID = self.maybe { $0.text() }
+        status.rollbackID = self.maybe { $0.text() }
         status.token = self.maybe { $0.text() }
         status.leader = self.maybe { $0.text() }
         status.readyReplicas = self.int()

@@ -19,6 +19,8 @@ struct CatalogRestore {
     private var searchWarning: String?
     /// The external timeline in which that search found the deletion. Another may have a different revision of the same number.
     private var timelineOfDeletion: String?
+    /// The timeline that has the target revision, where a rollback has left that in doubt.
+    private var timelineOfTarget: String?
     /// Chooses among the catalog's paths, and orders them.
     private var select: ([RecoveryPath]) -> [RecoveryPath] = { $0 }
 
@@ -32,7 +34,12 @@ struct CatalogRestore {
             }
             if backups == nil { backups = store } else { backups?.merge(store) }
         }
-        guard var source = backups else { return nil }
+        guard var source = backups else {
+            guard request.timeline == nil else {
+                throw RecoveryError(.refused, "", "only a backup store has timelines: name one, or leave out the timeline")
+            }
+            return nil
+        }
         // Sources that were named determine the cluster.
         if request.backups == nil, !request.allowsForeignSources, let id = try Self.clusterID(of: others, disk) {
             guard !source.snapshots.contains(where: { $0.labels.externalClusterID == id }) else {
@@ -53,7 +60,7 @@ struct CatalogRestore {
         }
         if let name = request.sourceClusterName { source.select(cluster: name) }
         // The newest backups of a shared store may be those of any of its clusters.
-        guard source.clusterNames.count < 2 || source.currentClusterID != nil else {
+        guard source.clusterNames.count < 2 || source.currentClusterID != nil || request.timeline != nil else {
             throw RecoveryError(
                 .refused, "",
                 "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
@@ -65,6 +72,7 @@ struct CatalogRestore {
         self.source = source
         self.request = request
         self.reader = CatalogReader(source, disk: disk, progress: progress)
+        if let timeline = request.timeline { try TimelineChoice(self.reader.catalog).require(timeline) }
     }
 
     private static func clusterID(of paths: [String], _ disk: any Disk) throws(RecoveryError) -> String? {
@@ -81,6 +89,9 @@ struct CatalogRestore {
 
     /// - Parameter findDeletion: Returns the revision that deleted the key of a request last.
     mutating func run<Value>(_ work: Work<Value>, findDeletion: Work<Int64>) throws(RecoveryError) -> Value {
+        if self.request.timeline == nil, self.source.currentClusterID == nil {
+            self.timelineOfTarget = try TimelineChoice(self.reader.catalog).preferred(for: self.request.target)
+        }
         guard case .beforeDelete = self.request.target else {
             return try self.attempt(self.request.target, deletedAt: nil, work)
         }
@@ -130,6 +141,7 @@ struct CatalogRestore {
     /// cluster, whose history continues across timelines.
     private func timeline(from start: Timestamp?, to end: Timestamp?) -> (id: String?, notes: [String]) {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
+        if let chosen = self.request.timeline { return (chosen, []) }
         guard catalog.usableSnapshots.last?.labels.externalClusterID == nil else { return (nil, []) }
         let atEnd = end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
         let id = atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID
@@ -216,9 +228,11 @@ struct CatalogRestore {
 
     private func paths(to target: RestoreTarget) -> [RecoveryPath] {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
-        var paths = self.select(catalog.paths(to: target, preferring: self.timelineOfDeletion ?? current))
+        let chosen = self.request.timeline
+        let all = catalog.paths(to: target, preferring: chosen ?? self.timelineOfDeletion ?? self.timelineOfTarget ?? current)
+        var paths = self.select(all.filter { chosen ?? $0.clusterID == $0.clusterID })
         if target == .latest, !self.source.replaysArchive {
-            let newest = catalog[current]?.snapshots.last ?? catalog.usableSnapshots.last
+            let newest = catalog[chosen ?? current]?.snapshots.last ?? (chosen == nil ? catalog.usableSnapshots.last : nil)
             paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
                 var path = timeline.path(from: timeline.snapshots.last)
                 (path.segments, path.isSnapshotAlone) = ([], true)
@@ -226,7 +240,7 @@ struct CatalogRestore {
                 return path
             }
         }
-        guard !self.request.sources.isEmpty else { return paths }
+        guard !self.request.sources.isEmpty, chosen == nil || chosen == current else { return paths }
         // The other sources may bridge a gap of the archive, or need no snapshot at all.
         let own = paths.filter { current == nil || $0.clusterID == current }
         let ranges = catalog[current]?.ranges ?? []
@@ -254,6 +268,13 @@ struct CatalogRestore {
         chosen.acceptsGap =
             request.allowsDamagedLog || self.source.skipsDamagedSnapshots && path.gap?.cause == .damagedSnapshot
         if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
+        if let notice = TimelineChoice(catalog).notice(restoring: path.clusterID) {
+            if notice.isLoss, request.timeline == nil {
+                chosen.losses.append(notice.text)
+            } else {
+                chosen.notes.append(notice.text)
+            }
+        }
         request.chosen = chosen
         if let release = path.snapshot?.labels.etcdVersion, !request.overridesRecordedRelease {
             request.sourceReleases.append(release)
@@ -284,7 +305,9 @@ struct CatalogRestore {
                 notes += skipped.map {
                     "the snapshot \($0.name) is skipped: \(self.reader.results.damagedSnapshots[$0.name] ?? "")"
                 }
-                guard self.request.target == .latest, self.source.currentClusterID != path.clusterID else { continue }
+                guard self.request.target == .latest, self.request.timeline == nil,
+                    self.source.currentClusterID != path.clusterID
+                else { continue }
                 notes += timelines[(place + 1)...].filter(\.snapshots.isEmpty).map {
                     "the later cluster \($0.clusterID) has no usable snapshot, so what was written to it is lost"
                 }
@@ -303,15 +326,16 @@ struct CatalogRestore {
         else { return nil }
         let end = timeline.windows.last?.upperBound ?? (timeline.snapshots.last ?? first).labels.takenAt
         return "the timeline from \(first.labels.takenAt) to \(end) also has a revision \(revision), whose data differs if the "
-            + "cluster was restored in between. To restore from that timeline, use --to-time"
+            + "cluster was restored in between. To restore from that timeline, add --timeline \(timeline.clusterID)"
     }
 
     /// Why the catalog has no path to a target.
     private func nothing(reaches target: RestoreTarget) -> RecoveryError {
         if let error = self.reader.firstError { return error }
         if let unreadable = self.reader.unreadableRoots.first { return RecoveryError(unreadable) }
-        let timelines = self.reader.catalog.timelines
-        let snapshots = self.reader.catalog.usableSnapshots
+        let chosen = self.request.timeline
+        let timelines = self.reader.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
+        let snapshots = self.reader.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
         guard let oldest = snapshots.first else {
             let damaged = self.reader.results.damagedSnapshots.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
             return RecoveryError(.notFound, "", "there is no usable snapshot to restore from\(damaged)")

@@ -9,6 +9,8 @@ public struct RestoreRequest: Sendable, Hashable {
     public var backups: BackupSource?
     /// The cluster whose backups are meant, if a store among the sources is shared by several.
     public var sourceClusterName: String?
+    /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
+    package var timeline: String?
     /// The data directory to make: absent, or empty.
     public var dataDirectory: String
     public var target: RestoreTarget

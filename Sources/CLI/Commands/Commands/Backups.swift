@@ -15,12 +15,18 @@ struct BackupsCommand: ControllerCommand {
 
             Retention never removes the backups of a predecessor: an earlier cluster of the same name whose data this one does \
             not have. --remove-predecessors lists them, asks for confirmation unless --yes is given, and has the controller \
-            remove them with their WAL archives. Without that flag, the command changes nothing.
+            remove them with their WAL archives.
+
+            After an external cluster was restored or replaced, retention keeps all its earlier backups. --accept-rollback, \
+            with the ID from the RollbackDetected condition, lets retention remove them, which it may do at once.
+
+            Without one of these flags, the command changes nothing.
 
             Examples:
               quorate backups orders
               quorate backups orders -o json
               quorate backups orders --remove-predecessors
+              quorate backups control-plane --accept-rollback 6b02f7d35a80c2e4
             """)
 
     enum Output: String, CaseIterable, ExpressibleByArgument {
@@ -39,15 +45,22 @@ struct BackupsCommand: ControllerCommand {
     @Flag(name: [.short, .long], help: "With --remove-predecessors: do not ask for confirmation.")
     var yes = false
 
+    @Option(name: .long, help: ArgumentHelp("Let the backups from before this rollback expire.", valueName: "id"))
+    var acceptRollback: String?
+
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
         if self.yes, !self.removePredecessors { throw ValidationError("--yes requires --remove-predecessors.") }
         if self.removePredecessors, self.output != nil { throw ValidationError("--remove-predecessors takes no --output.") }
+        if self.acceptRollback != nil, self.removePredecessors || self.output != nil {
+            throw ValidationError("--accept-rollback takes neither --remove-predecessors nor --output.")
+        }
     }
 
     func run(in context: Context) async throws {
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
+        if let id = self.acceptRollback { return try await self.accept(rollback: id, in: context) }
         let report = try await context.client.backups(of: self.name)
         // `print` adds the caller's options to the commands in a text. A document needs them in its values.
         let adapted = context.caller.adapt(report)
@@ -56,6 +69,20 @@ struct BackupsCommand: ControllerCommand {
         case .yaml: context.write(adapted.yaml())
         case nil: context.print(BackupsView.lines(report, of: self.name, style: context.terminal.style))
         }
+    }
+
+    private func accept(rollback id: String, in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        guard let pending = cluster.status.rollbackID else {
+            return context.print("\(cluster.reference): there is no rollback to accept")
+        }
+        guard pending == id else {
+            throw CommandError(
+                .unsafe, "nothing was accepted: the last rollback is not \(id). To see it:  quorate describe \(self.name)")
+        }
+        _ = try await context.client.patch(
+            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(RollbackAcceptance.annotation)":"\#(id)"}}}"#)
+        context.print("\(cluster.reference): rollback accepted; retention now applies to the earlier backups")
     }
 
     private func requestRemoval(in context: Context) async throws {

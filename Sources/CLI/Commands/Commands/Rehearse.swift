@@ -54,7 +54,8 @@ struct Rehearse: AsyncParsableCommand {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let rehearsal = Rehearsal(
-                store: command.store, cluster: command.sourceCluster, target: command.moment.target,
+                store: command.store, cluster: command.sourceCluster, timeline: command.moment.timeline,
+                target: command.moment.target,
                 allowsDamagedLog: command.moment.allowDamagedLog,
                 engine: engine, backups: try command.keyring.backupDisk())
             let report = try await rehearsal.run()

@@ -79,7 +79,11 @@ struct Restore: ControllerCommand {
             if self.keys.isGiven, self.moment.allowDamagedLog {
                 throw ValidationError("--allow-damaged-log and --prefix cannot be combined.")
             }
-            let hasSource = !self.from.isEmpty || self.moment.target != .latest || self.keys.isGiven
+            if self.keys.isGiven, self.moment.timeline != nil {
+                throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
+            }
+            let hasTarget = self.moment.target != .latest || self.moment.timeline != nil
+            let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
             guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
                 throw ValidationError(
@@ -155,6 +159,7 @@ struct Restore: ControllerCommand {
     private var source: RestoreSource {
         var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
         source.isUndo = self.takeBack.undo
+        source.timeline = self.moment.timeline
         source.allowsDamagedLog = self.moment.allowDamagedLog
         return source
     }

@@ -155,6 +155,7 @@ struct RestoreFileOptions: ParsableArguments {
     ) throws(CommandError) {
         var request = try self.request(from: sources, to: point.target)
         request.allowsDamagedLog = point.allowDamagedLog
+        request.timeline = point.timeline
         let writesSnapshot = self.snapshotFile != nil
         let report = try output.run { progress throws(RecoveryError) -> RestoreReport in
             if writesSnapshot { return try Recovery.Restore.writeSnapshot(request, disk: disk, progress: progress) }

@@ -20,6 +20,9 @@ struct RestoreFiles: ParsableCommand {
             --snapshot-file writes one ordinary snapshot instead, with its checksum and the revision bump inside. Restore all \
             members from it with `etcdutl snapshot restore`, or give it to kubespray, K3s, RKE2 or Talos.
 
+            If an external cluster was restored or replaced, its store has timelines from before and after that rollback. \
+            Until the rollback is accepted, a restore of the latest point lists them, and --timeline must choose one.
+
             --from also takes the SQLite database of K3s, state.db, as the only source. Stop K3s first.
 
             To restore a cluster that a controller manages, use `quorate restore`.
@@ -34,6 +37,8 @@ struct RestoreFiles: ParsableCommand {
                 --before-delete /registry/pods/default/db
               quorate restore-files --from ./backups --snapshot-file restored.db \\
                 --to-time 2026-11-22T14:03:22Z
+              quorate restore-files --from ./backups --snapshot-file restored.db \\
+                --timeline 6b02f5a1c41d9e07
               quorate restore-files --from /var/lib/rancher/k3s/server/db/state.db \\
                 --data-dir ./new --bump-revision 0
             """)

@@ -34,6 +34,12 @@ struct RestoreTargetOptions: ParsableArguments {
                 + "deletionTimestamp.", valueName: "key"))
     var beforeDelete: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Restore from this timeline of the backup store. `quorate verify` lists their IDs.", valueName: "id"))
+    var timeline: String?
+
     @Flag(name: .long, help: "Restore up to damage in a WAL or a gap in the WAL archive. Later writes are lost.")
     var allowDamagedLog = false
 
@@ -41,6 +47,7 @@ struct RestoreTargetOptions: ParsableArguments {
         let targets = [self.toRevision != nil, self.toTime != nil, self.beforeDelete != nil].count { $0 }
         guard targets < 2 else { throw ValidationError("Give only one of --to-revision, --to-time and --before-delete.") }
         if let toRevision, toRevision < 1 { throw ValidationError("--to-revision must be at least 1.") }
+        if timeline?.isEmpty == true { throw ValidationError("--timeline must not be empty.") }
         if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete must not be empty.") }
     }
 

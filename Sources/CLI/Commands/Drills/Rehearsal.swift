@@ -13,6 +13,7 @@ struct Rehearsal: Sendable {
     let store: String
     /// Whose backups to use, if clusters share the store.
     let cluster: String?
+    let timeline: String?
     let target: RestoreTarget
     let allowsDamagedLog: Bool
     let engine: EngineChoice
@@ -80,6 +81,7 @@ struct Rehearsal: Sendable {
             from: [self.store], to: place.dataDirectory, target: self.target,
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
         request.sourceClusterName = self.cluster
+        request.timeline = self.timeline
         request.allowsDamagedLog = self.allowsDamagedLog
         request.release = EtcdLevel(validating: self.engine.version)
         return try await withCheckedThrowingContinuation { [request] continuation in

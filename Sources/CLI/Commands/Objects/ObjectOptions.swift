@@ -62,7 +62,14 @@ struct ObjectFileOptions: ParsableArguments {
         completion: .file(), transform: { try Files.local($0) })
     var from: [String] = []
 
+    @Option(name: .long, help: ArgumentHelp("With --from: read only this timeline of the backup store.", valueName: "id"))
+    var timeline: String?
+
     @OptionGroup var keyring: IdentityOptions
+
+    func validate() throws {
+        if self.timeline != nil, self.from.isEmpty { throw ValidationError("--timeline requires --from with a backup store.") }
+    }
 }
 
 /// The period to read.

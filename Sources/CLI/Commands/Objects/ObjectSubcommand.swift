@@ -30,6 +30,7 @@ extension ObjectSubcommand {
         defer { try? RealDisk().removeTree(scratch) }
         var sources = RestoreRequest(from: files.from, to: "\(scratch)/state")
         sources.sourceClusterName = self.options.clusterName
+        sources.timeline = files.timeline
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }
         let events = try output.run { progress throws(RecoveryError) in

@@ -181,6 +181,11 @@ extension RestoreOptions {
             let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
             if let manifest { question.snapshots = [manifest] } else { question.from = uri }
         }
+        if uri != nil, !self.snapshotClusterID.isEmpty, let from = self.from,
+            try BackupSource.isStore(try SnapshotLocation.parse(from).path, disk: disk)
+        {
+            question.timeline = self.snapshotClusterID
+        }
         question.includesLaterWrites = self.lostCluster != nil
         question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
         question.aside = self.aside

@@ -27,6 +27,7 @@ struct RestoreBuilder {
     func build(_ question: TargetQuery) throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
         var sources = try self.sources(of: question)
         sources.request.allowsDamagedLog = question.allowsDamagedLog
+        sources.request.timeline = question.timeline
         sources.request.sourceReleases = question.releases
         sources.request.cancellation = self.cancellation
         let (database, report) = try self.materialize(sources.request)

@@ -9,6 +9,7 @@ struct MembershipState: AreaState {
     var phase: ClusterPhase
     var clusterID: String?
     var timelineID: String?
+    var rollbackID: String?
     var token: String?
     var members: [MemberStatus]
     var revision: Int64
@@ -30,6 +31,7 @@ struct MembershipState: AreaState {
         self.phase = all.status.phase
         self.clusterID = all.status.clusterID
         self.timelineID = all.status.timelineID
+        self.rollbackID = all.status.rollbackID
         self.token = all.status.token
         self.members = all.status.members
         self.revision = all.status.revision
@@ -52,6 +54,7 @@ struct MembershipState: AreaState {
         all.status.phase = self.phase
         all.status.clusterID = self.clusterID
         all.status.timelineID = self.timelineID
+        all.status.rollbackID = self.rollbackID
         all.status.token = self.token
         all.status.members = self.members
         all.status.revision = self.revision

@@ -14,6 +14,7 @@ extension Conditions {
             self.schedulesReady(), self.alarmsActive(), mismatch ?? self.clusterIDMismatch(), self.paused(),
             self.backupVerified(),
             self.updateAdvised(), self.synced(), self.backupStoreLimited(), self.predecessorBackups(),
+            self.builder.rollbackNotice.map { self.make(RollbackAcceptance.condition, .true, "NotAccepted", $0) },
         ]
         return conditions.compactMap(\.self) + self.troubles()
     }

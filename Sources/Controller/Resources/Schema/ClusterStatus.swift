@@ -13,6 +13,8 @@ extension EtcdClusterStatus: Fielded {
         list.field("clusterID", &self.clusterID, .text, "The etcd cluster ID, in hexadecimal.")
         list.field(
             "timelineID", &self.timelineID, .text, "For an external cluster, the ID that its new backups are stored under.")
+        list.field(
+            "rollbackID", &self.rollbackID, .text, "For an external cluster, the ID of a rollback that is yet to be accepted.")
         list.field("token", &self.token, .text, "The current initial cluster token.")
         list.field("leader", &self.leader, .text, "The name of the leader.")
         list.field("readyReplicas", &self.readyReplicas, .integer, "The number of healthy voting members.")

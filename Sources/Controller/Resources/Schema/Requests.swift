@@ -38,6 +38,9 @@ extension EtcdRestoreSpec: Fielded {
             "undo", "from", "target",
             message: self.source.isUndo && (self.source.from != nil || self.source.target != .latest)
                 ? "undo restores all the data that the last restore moved aside: remove from and target" : nil)
+        list.rule(
+            "undo", "timeline",
+            message: self.source.isUndo && self.source.timeline != nil ? "undo reads no backups: remove timeline" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
         list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)

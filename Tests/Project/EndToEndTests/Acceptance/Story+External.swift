@@ -22,6 +22,7 @@ extension Story {
             "dashboard": self.dashboard,
             "compact during an outage": self.compactDuringOutage,
             "restore by the owner": { try await self.restoreByOwner(owner) },
+            "accept the rollback": self.acceptRollback,
             "shorten retention": self.shortenRetention,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": { try await self.rebuildSite(owner) },
@@ -80,6 +81,7 @@ extension Story {
         try await self.deployment.startController()
         try await self.waitForController()
         try await self.waitForTimeline(after: timeline)
+        try #require(try await self.cluster().condition("RollbackDetected") == nil)
         let gap = try #require(try await self.backups().gaps.last)
         let error = try await #require(throws: TestSupportError.self) {
             try await self.rehearse("--to-time", (gap.earliest + .seconds(1)).rfc3339)
@@ -98,6 +100,20 @@ extension Story {
         try await self.waitForTimeline(after: before.timelineID)
         try #require(try await self.cluster().status.clusterID == before.clusterID)
         try self.discardWrites(after: report)
+    }
+
+    /// Until then, the backups from before the owner's restore are held, and the latest point needs a timeline.
+    private func acceptRollback() async throws {
+        let cluster = try await self.wait(until: "the rollback is reported") { $0.condition("RollbackDetected") != nil }
+        let earlier = try await self.backups().snapshots.filter { $0.clusterID != cluster.status.timelineID }
+        try #require(earlier.allSatisfy { $0.keptBy == ["rollback"] })
+        let timeline = try #require(earlier.last?.clusterID)
+        let error = try await #require(throws: TestSupportError.self) { try await self.rehearse() }
+        try #require("\(error)".contains("\(timeline) (before the rollback"), "\(error)")
+        _ = try await self.rehearse("--timeline", timeline)
+        try await self.quorate("backups", Workspace.cluster, "--accept-rollback", try #require(cluster.status.rollbackID))
+        try await self.wait(until: "a snapshot records the acceptance") { $0.status.rollbackID == nil }
+        _ = try await self.rehearse()
     }
 
     private func rebuildSite(_ owner: ExternalDeployment) async throws {

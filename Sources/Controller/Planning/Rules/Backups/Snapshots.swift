@@ -27,7 +27,7 @@ extension BackupRules {
             return nil
         }
         if let pending = self.openSnapshots.first { return self.takeSnapshot(pending) }
-        guard let backup = self.spec.backup, backup.schedule != nil || self.lacksBase else { return nil }
+        guard let backup = self.spec.backup, backup.schedule != nil || self.needsSnapshot else { return nil }
         guard !backup.suspend else {
             self.block("Snapshot", "spec.backup.suspend is true", until: "it is false")
             return nil
@@ -38,6 +38,9 @@ extension BackupRules {
         }
         return self.requestDueSnapshot(backup.schedule, rules)
     }
+
+    /// Whether a snapshot is due whatever the schedule says.
+    private var needsSnapshot: Bool { self.lacksBase || self.hasUnrecordedAcceptance }
 
     var openSnapshots: [EtcdSnapshot] {
         self.input.requests.snapshots.filter { snapshot in
@@ -177,7 +180,7 @@ extension BackupRules {
             $0.takenAt >= anchor && $0.clusterID == self.status.currentTimeline
         }
         // Runs are named by their second.
-        if self.lacksBase, self.now - anchor >= .seconds(hasSucceeded == true ? 1 : 60) { return (self.now, 0) }
+        if self.needsSnapshot, self.now - anchor >= .seconds(hasSucceeded == true ? 1 : 60) { return (self.now, 0) }
         guard let cron = schedule.flatMap({ try? Cron($0) }) else { return nil }
         var due: Timestamp?
         var missed: Int64 = -1
@@ -200,11 +203,11 @@ extension BackupRules {
             // What was listed before may be gone, and what is to be kept instead of it.
             self.input.observed.storeTrouble == nil
         else { return nil }
-        let lineage = self.lineage
+        let (lineage, counted) = (self.lineage, self.snapshotsUnderRetention)
         var observed = self.input.observed
-        let isAllOwn = lineage.own.count == observed.snapshots?.snapshots.count
-        observed.snapshots?.snapshots = lineage.own
-        let verdicts = (isAllOwn ? self.catalog : BackupCatalog(observed, self.status)).verdicts(of: backup.retention)
+        let isAllCounted = counted.count == observed.snapshots?.snapshots.count
+        observed.snapshots?.snapshots = counted
+        let verdicts = (isAllCounted ? self.catalog : BackupCatalog(observed, self.status)).verdicts(of: backup.retention)
         // Predecessors' snapshots go only on request, and only once the cluster has one of its own.
         let request = BackupRemovalRequest(in: self.cluster.metadata)
         let named = lineage.predecessors.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
@@ -248,6 +251,7 @@ extension RuleContext {
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores
         labels.externalClusterID = self.spec.external == nil ? nil : self.status.clusterID
+        self.addRollback(to: &labels)
         return labels
     }
 }

@@ -16,15 +16,24 @@ extension MembershipRules {
 
     /// Pins the cluster ID, and begins a timeline whenever the cluster may not continue the current one.
     mutating func followTimeline() -> RuleResult? {
+        let result = self.beginNextTimeline()
+        self.followRollback()
+        return result
+    }
+
+    private mutating func beginNextTimeline() -> RuleResult? {
         guard let revision = self.input.observed.external?.revision, let clusterID = self.view.clusterID else { return nil }
         let id = String(clusterID, radix: 16)
+        let isRollback: Bool
         if self.status.clusterID != id || self.status.timelineID == nil {
             self.event("ClusterConnected", "Cluster \(id) is at revision \(revision).")
-        } else if let reason = self.timelineEnd(at: revision) {
+            isRollback = self.status.timelineID != nil
+        } else if let end = self.timelineEnd(at: revision) {
             self.event(
                 "TimelineEnded",
-                "The backups have a gap, because \(reason). Earlier points can still be restored, and a new timeline begins "
-                    + "with the next snapshot.", .warning)
+                "The backups have a gap, because \(end.reason). Earlier points can still be restored, and a new timeline "
+                    + "begins with the next snapshot.", .warning)
+            isRollback = end.isRollback
         } else {
             return nil
         }
@@ -33,32 +42,38 @@ extension MembershipRules {
         let seed = "\(self.cluster.metadata.uid) \(self.status.timelineID ?? "") \(self.now.nanoseconds)"
         let timeline = UInt64(truncatingIfNeeded: self.now.seconds) << 32 | UInt64(CRC32C.checksum(Array(seed.utf8)))
         self.state.timelineID = String(timeline, radix: 16)
+        if isRollback { self.state.rollbackID = String(timeline, radix: 16) }
         self.beginBackupTimeline()
         return self.wait("A new timeline begins.", for: .milliseconds(10))
     }
 
     /// Why the cluster does not continue the current timeline; nil if nothing shows that.
-    private func timelineEnd(at revision: Int64) -> String? {
-        let timeline = self.status.timelineID
-        if let end = self.input.observed.archive?.timelineEnd, String(end.timelineID, radix: 16) == timeline {
-            return end.message
-        }
+    private func timelineEnd(at revision: Int64) -> (reason: String, isRollback: Bool)? {
+        let (timeline, restored) = (self.status.timelineID, "the cluster was restored or replaced")
         // Only revisions from before this observation's read can be compared with it.
         let stored = self.cluster.status
         let snapshot = stored.backup.lastSnapshot.flatMap { $0.clusterID == timeline ? $0 : nil }
         let highest = max(stored.revision, self.input.memory.revision, snapshot?.revision ?? 0)
-        if revision < highest {
-            return "the cluster was restored or replaced: its revision went back from \(highest) to \(revision)"
+        let wentBack = "\(restored): its revision went back from \(highest) to \(revision)"
+        // If another member still has the revision, it may be only the one that was read whose data differs.
+        if max(revision, self.view.revision) < highest { return (wentBack, true) }
+        let manifest = self.input.observed.snapshots?.snapshots.last { $0.uri == snapshot?.uri }
+        if let snapshot, let leader = self.view.leader.flatMap({ self.view[$0]?.response }) {
+            // Only the manifest has the compacted revision. Without it, a bump cannot be told.
+            let earlier =
+                manifest.map { HistoryPosition($0.contents) }
+                ?? HistoryPosition(revision: .max, raftIndex: snapshot.raftIndex, raftTerm: snapshot.raftTerm)
+            let now = HistoryPosition(revision: leader.header.revision, raftIndex: leader.raftIndex, raftTerm: leader.raftTerm)
+            if let evidence = now.discontinuity(since: earlier) { return ("\(restored): \(evidence)", true) }
         }
-        // A restore with a revision bump still starts Raft over.
-        if let snapshot, let leader = self.view.leader.flatMap({ self.view[$0]?.response }),
-            leader.raftIndex < snapshot.raftIndex
-        {
-            return "the cluster was restored or replaced: its Raft index went back to \(leader.raftIndex)"
+        // This comes after the evidence above, because the archive cannot tell a compaction from a restore with a bump.
+        if let end = self.input.observed.archive?.timelineEnd, String(end.timelineID, radix: 16) == timeline {
+            return (end.message, end.isRollback)
         }
+        if revision < highest { return (wentBack, false) }
         let timelines = (self.input.observed.snapshots?.snapshots ?? []).map(\.labels.clusterID)
         return timelines.last != timeline && timelines.contains { $0 == timeline }
-            ? "the backup store has a later timeline" : nil
+            ? ("the backup store has a later timeline", false) : nil
     }
 
     mutating func waitForExternalQuorum() -> RuleResult? {

@@ -52,6 +52,7 @@ extension RuleContext {
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
         question.allowsDamagedLog = source.allowsDamagedLog
+        question.timeline = source.timeline
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false

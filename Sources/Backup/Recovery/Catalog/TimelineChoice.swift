@@ -1,0 +1,84 @@
+internal import Backups
+internal import Domain
+internal import Platform
+
+/// Decides which timeline of a store a restore reads, and names the others.
+struct TimelineChoice {
+    private let catalog: BackupCatalog
+    /// Nil unless the store has backups from before a rollback.
+    private let rollback: Rollback?
+
+    private static let flag = "--timeline ID (in a spec: timeline)"
+
+    init(_ catalog: BackupCatalog) {
+        self.catalog = catalog
+        self.rollback = catalog.lastRollback().flatMap { $0.earlierTimelines.isEmpty ? nil : $0 }
+    }
+
+    /// Refuses a timeline that the store does not have.
+    func require(_ id: String) throws(RecoveryError) {
+        guard self.catalog[id] == nil else { return }
+        let known = self.catalog.timelines.isEmpty ? "none" : self.describe(self.catalog.timelines.map(\.clusterID))
+        throw RecoveryError(.notFound, "", "the backups have no timeline \(id). They have: \(known)")
+    }
+
+    /// The timeline to try first for a request that names none; nil for the newest.
+    /// - Throws: If the target means different data before and after a rollback that the user has not accepted.
+    func preferred(for target: RestoreTarget) throws(RecoveryError) -> String? {
+        guard let rollback else { return nil }
+        switch target {
+        case .time, .beforeDelete: return nil
+        case .latest:
+            guard !rollback.isAccepted else { return nil }
+            throw self.refusal("its latest backup may lack data", among: self.ends(rollback))
+        case .revision(let revision):
+            let entry = UInt64(clamping: revision)
+            let reaching = self.catalog.timelines.filter { timeline in
+                timeline.snapshots.first.map { $0.contents.compactRevision <= revision } == true
+                    && entry <= timeline.lastKnownEntry
+            }
+            let covering = reaching.filter { $0.snapshots.contains { $0.lastEntry <= entry } }.map(\.clusterID)
+            // In the stores of earlier versions, which recorded no rollbacks, a revision still means the newest timeline.
+            if covering.count > 1, rollback.isRecorded, !rollback.isAccepted,
+                covering.contains(where: rollback.earlierTimelines.contains)
+            {
+                throw self.refusal("it has had more than one revision \(revision)", among: covering)
+            }
+            return covering.last ?? reaching.last?.clusterID
+        }
+    }
+
+    /// What a report must say of the timelines that a restore leaves out; nil if there was no rollback.
+    /// - Returns: A sentence, and whether it may be a loss that the user does not know of.
+    func notice(restoring id: String) -> (text: String, isLoss: Bool)? {
+        guard let rollback, self.catalog[id] != nil else { return nil }
+        let others = self.describe(self.ends(rollback).filter { $0 != id })
+        let text = "the cluster was rolled back, and this is timeline \(id). \(Self.flag) chooses another: \(others)"
+        return (text, !rollback.isAccepted)
+    }
+
+    /// The last timeline before each rollback, and the newest.
+    private func ends(_ rollback: Rollback) -> [String] {
+        let later = self.catalog.timelines.last { ($0.snapshots + $0.damagedSnapshots).contains(where: \.hasManifest) }
+        return rollback.abandonedTimelines + (later.map { [$0.clusterID] } ?? [])
+    }
+
+    private func refusal(_ cause: String, among ids: [String]) -> RecoveryError {
+        RecoveryError(
+            .refused, "",
+            "the cluster was rolled back, so \(cause). Restore to a time, or choose a timeline with \(Self.flag): "
+                + self.describe(ids))
+    }
+
+    private func describe(_ ids: [String]) -> String {
+        let texts = ids.compactMap { self.catalog[$0] }.map { timeline -> String in
+            guard let last = timeline.snapshots.last else { return "\(timeline.clusterID) (no usable snapshot)" }
+            let time = max(timeline.windows.last?.upperBound ?? last.labels.takenAt, last.labels.takenAt)
+            guard last.labels.externalClusterID != nil else { return "\(timeline.clusterID) (until \(time))" }
+            let side = self.rollback.map { $0.earlierTimelines.contains(timeline.clusterID) ? "before" : "after" }
+            return "\(timeline.clusterID) (\(side.map { "\($0) the rollback, " } ?? "")up to revision "
+                + "\(timeline.lastKnownEntry) at \(time))"
+        }
+        return texts.joined(separator: "; ")
+    }
+}
