@@ -14,6 +14,8 @@ spec:
     # clusterID: "cdf818194e3a8c32"            # otherwise pinned at first contact
     # user: backup                             # only if etcd's authentication is enabled
     # passwordFile: /etc/quorate/password
+    # metricsURLs: ["http://127.0.0.1:2381"]   # only if the client URLs do not serve /metrics
+    # quota: 2Gi                               # only for members whose metrics cannot be read
     # clearNoSpace: true
   backup:
     store:

@@ -5,7 +5,7 @@ internal import Runtimes
 /// Identifies an action across turns: its kind and what it acts on, without endpoints, times and wording.
 public struct ActionID: Sendable, Hashable {
     /// The raw values are part of event reasons, such as `AddLearnerFailed`.
-    public enum Kind: String, Sendable, Hashable {
+    public enum Kind: String, Sendable, Hashable, CaseIterable {
         case provision = "Provision"
         case takeOver = "TakeOver"
         case start = "Start"

@@ -5,6 +5,8 @@ public import Platform
 public struct MemberMetrics: Sendable, Hashable {
     /// When the member was asked.
     public var time: Timestamp
+    /// The ID of the member that served the metrics: `etcd_server_id`
+    package var memberID: UInt64?
     /// Of the log: `etcd_disk_wal_fsync_duration_seconds`
     public var logSyncs: Distribution?
     /// Of the database: `etcd_disk_backend_commit_duration_seconds`

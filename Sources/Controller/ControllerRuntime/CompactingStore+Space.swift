@@ -114,11 +114,16 @@ extension CompactingStore {
     func winSpace() async -> Bool {
         let now = self.clock.uptime()
         let task = self.state.withLock { state in
+            var attempts = 1
             if let winning = state.winning {
                 guard let end = winning.end else { return winning.task }
+                // The alarm can be disarmed even if the store is full of live keys. Only later writes show that it helped.
+                let hasHelped = state.written - winning.written >= 64 << 10
                 // What was refused just before there was room asks for no more of it.
-                let pause = end.isWon ? .seconds(1) : self.settings.winPause
-                if now - end.uptime < pause { return winning.task }
+                let base = end.isWon ? .seconds(1) : max(self.settings.winPause, .milliseconds(1))
+                let backoff = Backoff(base: base, cap: max(base, .seconds(600)))
+                if now - end.uptime < backoff.longestDelay(after: hasHelped ? 1 : winning.attempts) { return winning.task }
+                if !hasHelped { attempts = winning.attempts + 1 }
             }
             // Whoever asked may be cancelled; the room is for all.
             let task = Task {
@@ -127,7 +132,7 @@ extension CompactingStore {
                 self.state.withLock { $0.winning?.end = (isWon, end) }
                 return isWon
             }
-            state.winning = SpaceRecovery(task: task, end: nil)
+            state.winning = SpaceRecovery(task: task, end: nil, written: state.written, attempts: attempts)
             return task
         }
         return await task.value

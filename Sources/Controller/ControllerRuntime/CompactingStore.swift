@@ -36,7 +36,7 @@ public final class CompactingStore: Sendable {
         public var interval: Duration = .seconds(30)
         /// How often the store's alarms are read.
         public var lookInterval: Duration = .seconds(10)
-        /// How long after an attempt to win space in vain there is another.
+        /// The delay after the first failed attempt to free space. It doubles up to ten minutes.
         public var winPause: Duration = .seconds(30)
         /// A member's file is rewritten when it is so large, and half of it is free.
         public var wastedBytes: Int64 = 64 << 20
@@ -59,6 +59,10 @@ public final class CompactingStore: Sendable {
         var task: Task<Bool, Never>
         /// What came of it, and when; nil while it is under way.
         var end: (isWon: Bool, uptime: Duration)?
+        /// ``State/written`` when it began.
+        var written: Int
+        /// How many attempts in a row, including this one, followed each other without room for further writes.
+        var attempts: Int
     }
 
     let client: any StoreClient

@@ -12,7 +12,10 @@ extension ClusterMemory {
         guard abs(jump.inSeconds) >= 1 else { return }
         for index in self.samples.indices { self.samples[index].time += jump }
         for name in self.restarts.keys { self.restarts[name]?.last += jump }
-        for action in self.successes.keys { self.successes[action]?.last += jump }
+        for key in self.history.entries.keys {
+            self.history.entries[key]?.endedAt += jump
+            self.history.entries[key]?.wantedAt += jump
+        }
         for key in self.failures.keys {
             self.failures[key]?.first += jump
             self.failures[key]?.last += jump

@@ -19,8 +19,7 @@ public struct ClusterMemory: Sendable, Hashable {
     var archiveProblemReason: String?
     /// The last failure of each action, by ``Action/retryID``.
     public var failures: [ActionID: Failure] = [:]
-    /// Actions that succeeded, until a turn no longer asks for them. One that is asked for again had no effect.
-    public var successes: [ActionID: Attempt] = [:]
+    var history = ActionHistory()
     /// The result of the last verification job, until the status holds it.
     public var verificationResult: VerificationResult?
     /// When the status was last written.
@@ -136,7 +135,7 @@ public struct ClusterMemory: Sendable, Hashable {
     /// Records the result of an action that succeeded.
     package mutating func record(_ outcome: Outcome, of action: Action, at now: Timestamp) {
         self.failures[action.retryID] = nil
-        self.successes[action.id] = Attempt(count: (self.successes[action.id]?.count ?? 0) + 1, last: now)
+        self.history.record(action, error: nil, at: now)
         switch (action, outcome) {
         case (.start(let members), _):
             for member in members {
@@ -175,6 +174,7 @@ public struct ClusterMemory: Sendable, Hashable {
             reason: error.reason, message: error.message, first: before?.first ?? now, last: now,
             count: (before?.count ?? 0) + 1)
         self.failures[action.retryID]?.action = action.retryKey
+        if self.failures[action.retryID]?.isTooEarly(at: now) == false { self.history.record(action, error: error, at: now) }
     }
 
     /// The failures in a stable order, the most recent last.

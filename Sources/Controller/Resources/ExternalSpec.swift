@@ -13,10 +13,21 @@ package struct ExternalSpec: Sendable, Hashable {
     package var user = "root"
     package var passwordFile: String?
     package var passwordSecret: SecretKeySpec?
-    /// Whether a NOSPACE alarm is cleared, which takes a compaction and a defragmentation of every member.
+    /// etcd's `--listen-metrics-urls`, for members that do not serve `/metrics` at their client URL. In any order.
+    package var metricsURLs: [String] = []
+    /// etcd's `--quota-backend-bytes`, for members that do not report it.
+    package var quota: Int64?
+    /// Whether a NOSPACE alarm is cleared, which takes a defragmentation and, if that is not enough, a compaction.
     package var clearNoSpace = false
 
     package init() {}
+
+    static let quotaRange: ClosedRange<Int64> = (1 << 20)...(1 << 50)
+
+    /// The bytes that a text such as `8Gi` stands for; nil unless it is a valid ``quota``.
+    package static func parseQuota(_ text: String) -> Int64? {
+        (try? parseQuantity(text)).flatMap { Self.quotaRange.contains($0) ? $0 : nil }
+    }
 
     /// The fields that name a file on the controller's host.
     package static var fileFields: KeyValuePairs<String, WritableKeyPath<ExternalSpec, String?>> {

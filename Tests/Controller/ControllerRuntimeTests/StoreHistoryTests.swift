@@ -23,6 +23,20 @@ import Testing
         #expect(history.note(30, at: .seconds(2), written: 1200) == 10)
     }
 
+    @Test func freeingSpaceBacksOff() async {
+        let clock = TestClock()
+        let attempts = Mutex(0)
+        let store = CompactingStore(FakeStore(clock: clock), prefix: "/notes/", clock: clock, log: silence) {
+            attempts.withLock { $0 += 1 }
+            return []
+        }
+        for _ in 0..<360 {
+            _ = await store.winSpace()
+            clock.advance(by: .seconds(10))
+        }
+        #expect(attempts.withLock { $0 } == 10)
+    }
+
     @Test func whatOthersKeepThereIsLeftAlone() async {
         let clock = TestClock()
         for isShared in [false, true] {

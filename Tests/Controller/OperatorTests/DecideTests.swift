@@ -313,7 +313,7 @@ struct DecideTests {
         #expect(decision.status.conditions.first { $0.type == "Available" }?.status == .unknown)
     }
 
-    @Test("NOSPACE: compact, defragment followers then the leader, disarm")
+    @Test("NOSPACE: defragment one member, compact since that is not enough, defragment the leader last, disarm")
     func noSpace() {
         var play = Play(replicas: 3)
         #expect(play.run { $0.isSettled })
@@ -324,8 +324,11 @@ struct DecideTests {
         let leader = play.status.leader ?? ""
         #expect(play.run { $0.isSettled })
         #expect(play.model.agreements[0].alarms.isEmpty && play.model.put())
-        #expect(play.actionNames == ["Compact", "Defragment", "Defragment", "MoveLeader", "Defragment", "DisarmNoSpace"])
-        #expect(play.actions[4].description == "Defragment \(leader)" && play.status.leader != leader)
+        #expect(
+            play.actionNames == [
+                "Defragment", "Compact", "Defragment", "Defragment", "MoveLeader", "Defragment", "DisarmNoSpace",
+            ])
+        #expect(play.actions[5].description == "Defragment \(leader)" && play.status.leader != leader)
         // Each found the compacted rows gone.
         #expect(play.model.nodes.allSatisfy { $0.dbSize < 1 << 20 })
     }

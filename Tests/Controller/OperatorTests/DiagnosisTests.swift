@@ -68,13 +68,56 @@ struct DiagnosisTests {
         #expect(self.problems { $0.observed.external?.revision = nil } == ["Cannot be observed"])
     }
 
+    /// Makes every member's file 64 MiB, half of it free, and raises NOSPACE.
+    private mutating func fill() {
+        self.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]
+        for index in self.observed.probes.indices {
+            self.observed.probes[index].status?.dbSize = 64 << 20
+            self.observed.probes[index].status?.dbSizeInUse = 32 << 20
+        }
+    }
+
     @Test("NOSPACE is cleared only if the spec asks for it", arguments: [false, true])
     func noSpace(isAllowed: Bool) {
         let decision = self.decision {
-            $0.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]
+            $0.fill()
+            $0.cluster.spec.external?.quota = 64 << 20
             $0.cluster.spec.external?.clearNoSpace = isAllowed
         }
-        #expect(decision.action?.id.kind == (isAllowed ? .compact : nil))
+        #expect(decision.action?.id.kind == (isAllowed ? .defragment : nil))
+    }
+
+    @Test("Nothing is done about NOSPACE while a member's quota is unknown, or known only from old metrics")
+    func unknownQuota() {
+        let decision = self.decision {
+            $0.fill()
+            $0.cluster.spec.external?.clearNoSpace = true
+            $0.observed.probes[0].status?.dbSizeQuota = 64 << 20
+            $0.metrics.time = $0.now - .seconds(120)
+            $0.observed.metrics["m2"] = $0.metrics
+        }
+        #expect(decision.action == nil && decision.status.operation == nil)
+        #expect(decision.blocked.first?.reason == "the quota of m2, m3 is unknown")
+        #expect(decision.blocked.first?.unblockedWhen.contains("spec.external.quota") == true)
+    }
+
+    @Test("The quota in the spec is checked for members without metrics, and a reported one takes precedence")
+    func declaredQuota() {
+        let problems = self.problems {
+            $0.cluster.spec.external?.quota = 65 << 20
+            $0.observed.probes[1].status?.dbSize = 64 << 20
+        }
+        #expect(problems == ["Database filling"])
+        #expect(self.problems { $0.cluster.spec.external?.quota = 1 << 20 } == [])
+    }
+
+    @Test("A sample from a metrics URL belongs to the member whose ID it has")
+    func attribution() {
+        var (second, stranger) = (self.metrics, self.metrics)
+        second.memberID = 2
+        stranger.memberID = 9
+        let samples = ["http://a:2381": second, "http://b:2381": stranger, "http://c:2381": self.metrics]
+        #expect(self.observed.members.map { $0.metrics(among: samples) } == [nil, second, nil])
     }
 
     @Test("Compaction is left to kube-apiserver", arguments: [false, true])

@@ -101,7 +101,7 @@ struct FailureTests {
         }
     }
 
-    @Test("What succeeds and changes nothing pauses longer each time, and is shown; once it has an effect nothing stays of it")
+    @Test("A restart without effect is suspended after three attempts, and resumes when the spec changes")
     func withoutEffect() {
         var play = Play(replicas: 3)
         #expect(play.run { $0.isSettled })
@@ -118,14 +118,42 @@ struct FailureTests {
             }
             play.now = play.now + max(decision.requeueAfter, .milliseconds(1))
         }
-        #expect((3...9).contains(tries))
-        #expect(play.status.blocked.contains { $0.reason == "it succeeded, but had no effect" })
+        #expect(tries == 3)
+        #expect(play.status.blocked.contains { $0.reason == "3 attempts did not help" && !$0.goesOnByItself })
+        play.cluster.metadata.generation += 1
         #expect(
             play.run { play in
                 play.isSettled && play.model.nodes.allSatisfy { $0.tuning?.heartbeatInterval == .milliseconds(200) }
             })
         play.step()
-        #expect(play.status.blocked.isEmpty && play.memory.successes.isEmpty)
+        #expect(play.status.blocked.isEmpty)
+    }
+
+    @Test("A restart that is undone after each attempt is suspended too, although other steps come between")
+    func restartLoop() {
+        var play = Play(replicas: 1)
+        #expect(play.run { $0.isSettled })
+        let old = play.model.nodes[0].tuning
+        play.cluster.spec.options.heartbeatInterval = .milliseconds(200)
+        for _ in 0..<20 {
+            play.step(for: .seconds(10))
+            play.model.change("orders-1") { $0.tuning = old }
+        }
+        #expect(play.actionNames.count { $0 == "Restart" } == 3)
+    }
+
+    @Test("A snapshot that a user requests does not wait for the backoff of automatic ones")
+    func requestedSnapshot() {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        #expect(play.run { $0.isSettled })
+        let labels = DecisionBuilder(play.input).snapshotLabels(member: "orders-1")
+        let error = ActionError(action: "TakeSnapshot", reason: "StoreFull", message: "the bucket is full")
+        for number in 0..<20 {
+            play.memory.record(error, of: .takeSnapshot(name: "s\(number)", labels: labels, endpoint: ""), at: play.now)
+        }
+        play.step()
+        play.requestSnapshot("now")
+        #expect(play.step().action?.id == ActionID(.takeSnapshot, ["now"]))
     }
 
     @Test("A compaction that fails pauses longer each time, though its revision is another each time")

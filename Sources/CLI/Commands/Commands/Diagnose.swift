@@ -23,12 +23,16 @@ struct Diagnose: AsyncParsableCommand {
             Takes etcdctl's connection flags and ETCDCTL_* variables. Without certificates, it looks for those of kubeadm, \
             kubespray, K3s, RKE2, Talos and k0s on this host.
 
+            Latency and load come from each member's /metrics. If the client URL does not serve them, as with K3s, give \
+            --metrics-urls. etcd 3.5 reports its quota only there, so give --quota for members whose metrics are unreachable.
+
             Exits with 1 if it finds a problem.
 
             Examples:
               sudo quorate diagnose
               quorate diagnose --endpoints https://10.0.0.5:2379 --cacert ca.crt \\
                 --cert client.crt --key client.key -o json
+              sudo quorate diagnose --metrics-urls http://127.0.0.1:2381 --quota 2Gi
               sudo quorate diagnose -o spec > control-plane.yaml
             """)
 
@@ -45,17 +49,42 @@ struct Diagnose: AsyncParsableCommand {
     @Option(name: .long, help: "For how many seconds to measure latency and load.")
     var seconds: UInt16 = 5
 
+    @Option(
+        name: .customLong("metrics-urls"),
+        help: ArgumentHelp("Comma-separated URLs from etcd's --listen-metrics-urls.", valueName: "urls"))
+    var metricsURLs: [String] = []
+
+    @Option(name: .long, help: ArgumentHelp("The quota of members that do not report it, such as 8Gi.", valueName: "size"))
+    var quota: String?
+
     @OptionGroup(title: "Access to the etcd cluster") var etcd: EtcdctlOptions
 
     func validate() throws {
         guard isLabel(self.name, isLowercase: true) else {
             throw ValidationError("--name must have only lower-case letters, digits and -, such as control-plane.")
         }
+        guard self.quota.map({ ExternalSpec.parseQuota($0) != nil }) ?? true else {
+            throw ValidationError("--quota must be a size from 1Mi to 1Pi, such as 8Gi.")
+        }
+        guard self.metricsBaseURLs.allSatisfy({ $0.wholeMatch(of: #/https?://[^/?#@ ]+:[0-9]{1,5}/#) != nil }) else {
+            throw ValidationError("--metrics-urls must be URLs with a scheme and a port, such as http://127.0.0.1:2381.")
+        }
+    }
+
+    /// Without the path that a URL copied from a scrape configuration has.
+    private var metricsBaseURLs: [String] {
+        let urls: [Substring] = self.metricsURLs.flatMap { $0.split(separator: ",") }
+        return urls.map { url in
+            let path = ["/metrics", "/"].first { url.hasSuffix($0) } ?? ""
+            return String(url.dropLast(path.count))
+        }
     }
 
     func run() async throws {
         let output = Output.standard()
-        let access = try self.etcd.access(environment: ProcessEnvironment.variable, disk: RealDisk())
+        var access = try self.etcd.access(environment: ProcessEnvironment.variable, disk: RealDisk())
+        access.spec.metricsURLs = self.metricsBaseURLs
+        access.spec.quota = self.quota.flatMap(ExternalSpec.parseQuota)
         if let distribution = access.distribution { output.note("Using the certificates of \(distribution).\n") }
         let connector = GRPCConnector()
         let diagnosis = await self.diagnose(access, connector, output)
@@ -113,9 +142,13 @@ struct Diagnose: AsyncParsableCommand {
         var metrics: [String: [MemberMetrics]] = [:]
         for pause in [0, self.seconds] {
             try? await Task.sleep(for: .seconds(pause))
+            var samples: [String: MemberMetrics] = [:]
+            for target in members + self.metricsBaseURLs.map(ObservedMember.init(metricsURL:)) {
+                guard let text = await HTTPMetricsReader().metrics(at: target.endpoint, as: credentials) else { continue }
+                samples[target.name] = MemberMetrics(metrics: text, at: SystemClock().now())
+            }
             for member in members {
-                guard let text = await HTTPMetricsReader().metrics(at: member.endpoint, as: credentials) else { continue }
-                metrics[member.name, default: []].append(MemberMetrics(metrics: text, at: SystemClock().now()))
+                if let sample = member.metrics(among: samples) { metrics[member.name, default: []].append(sample) }
             }
         }
         return metrics

@@ -19,6 +19,9 @@ struct Simulate: AsyncParsableCommand {
             With --only liveness, a third simulation runs instead: faults overlap with each other and with the controller's \
             changes, and the controller must never stall.
 
+            --controller without --scenario also makes each kind of action fail, or have no effect, for an hour, and checks \
+            how often it is repeated.
+
             Examples:
               quorate simulate --seed 42
               quorate simulate --seed 42 --only clusters
@@ -119,7 +122,18 @@ struct Simulate: AsyncParsableCommand {
         if !self.quiet || !isOK { Terminal.write("\(report)\n", to: STDOUT_FILENO) }
     }
 
+    private func checkRepeats() async throws {
+        var failed = 0
+        for simulation in RepeatSimulation.all {
+            let (attempts, violations) = await simulation.run()
+            self.show((["\(simulation): \(attempts) attempts"] + violations).joined(separator: "; "), isOK: violations.isEmpty)
+            if !violations.isEmpty { failed += 1 }
+        }
+        guard failed == 0 else { throw CommandError(.failed, "\(failed) runs with a faulty action violated an invariant") }
+    }
+
     private func sweep() async throws {
+        if self.scenarios.isEmpty { try await self.checkRepeats() }
         let selected = Scenario.all.filter { self.scenarios.isEmpty || self.scenarios.contains($0.name) }
         let outcome = await FaultSweep.run(selected) { scenario, outcome in
             let summary = "\(scenario): \(outcome.runs) runs, \(outcome.failures.count) violations"

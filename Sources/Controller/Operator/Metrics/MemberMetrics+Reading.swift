@@ -12,6 +12,8 @@ extension MemberMetrics {
             guard sample.value >= 0, sample.value < 0x1p60 else { return }
             if let metric = Self.numbers[sample.name] {
                 self[keyPath: metric] = sample.value
+            } else if sample.name == Self.serverID {
+                self.memberID = sample.labels["server_id"].flatMap { UInt64($0, radix: 16) }
             } else if sample.name.hasPrefix(Self.logSync) {
                 logSyncs.add(sample, Self.logSync)
             } else if sample.name.hasPrefix(Self.backendCommit) {
@@ -26,6 +28,7 @@ extension MemberMetrics {
     }
 
     private static let maxPeers = 64
+    private static let serverID = "etcd_server_id"
     private static let logSync = "etcd_disk_wal_fsync_duration_seconds"
     private static let backendCommit = "etcd_disk_backend_commit_duration_seconds"
     private static let roundTrip = "etcd_network_peer_round_trip_time_seconds"
@@ -44,7 +47,7 @@ extension MemberMetrics {
         "process_resident_memory_bytes": \.residentBytes,
     ]
 
-    private static let names = Set(Self.numbers.keys).union(
+    private static let names = Set(Self.numbers.keys).union([Self.serverID]).union(
         [Self.logSync, Self.backendCommit, Self.roundTrip].flatMap { ["\($0)_bucket", "\($0)_sum", "\($0)_count"] })
 }
 

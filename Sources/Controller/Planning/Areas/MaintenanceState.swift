@@ -28,7 +28,8 @@ struct MaintenanceState: AreaState {
         guard all.operation?.change ?? .freeSpace == .freeSpace else { return }
         all.operation = self.spaceRecovery.map {
             Operation(
-                change: .freeSpace, step: $0.step, startedAt: $0.startedAt, intent: "Free space: compact, defragment, disarm.")
+                change: .freeSpace, step: $0.step, startedAt: $0.startedAt,
+                intent: "Free space: defragment, compact if that is not enough, disarm.")
         }
     }
 }

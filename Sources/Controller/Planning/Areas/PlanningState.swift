@@ -24,11 +24,11 @@ struct PlanningState {
         if self.status.observedGeneration != input.cluster.metadata.generation { self.status.moveAttempts = 0 }
         self.catalog = BackupCatalog(input.observed, self.status)
         self.memory = input.memory
-        // A failure that did not recur for two minutes no longer matters, unless the next attempt is still running.
-        let running = Set(input.jobs.values.map(\.action.retryID))
-        self.memory.failures = input.memory.failures.filter {
-            $0.value.last > input.now - .seconds(120) || running.contains($0.key)
-        }
+        // A failure that did not recur for two minutes no longer matters, unless the next attempt is running or awaited.
+        let horizon = input.now - .seconds(120)
+        let awaited = input.memory.history.entries.values.filter { $0.wantedAt > horizon }.map(\.action.retryID)
+        let pending = Set(input.jobs.values.map(\.action.retryID) + awaited)
+        self.memory.failures = input.memory.failures.filter { $0.value.last > horizon || pending.contains($0.key) }
         self.operation = self.status.operation.flatMap { Operation($0) }
         // What is missing while people work on a paused cluster is not held against it afterwards.
         let isWatched = input.observed.runtimeFailure == nil && !input.cluster.spec.paused

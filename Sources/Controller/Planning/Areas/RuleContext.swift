@@ -24,10 +24,10 @@ private struct RuleOutput {
     var cancelledJobs: Set<JobKind> = []
     var blocked: [BlockedAction] = []
     var events: [PendingEvent] = []
-    /// The actions that the rules asked for in this turn, whether or not they are tried now.
+    /// The actions that the rules asked for in this turn, whether or not they are tried now; by ``Action/historyID``.
     var wanted: Set<ActionID> = []
-    /// The same, and the running jobs, by what failures are remembered under.
-    var wantedKeys: Set<ActionID>
+    /// The same, by ``Action/retryID``. Both include the running jobs.
+    var wantedKeys: Set<ActionID> = []
 }
 
 /// What a rule works with: a read-only view of the whole decision, and write access to the ``state`` of its own area.
@@ -69,9 +69,9 @@ package struct RuleContext<State> {
 
     // MARK: Turns
 
-    /// Chooses an action. One that just failed, or succeeded without effect, is tried again after a pause, and the status says
-    /// so. One that runs as a job, or conflicts with one, waits for that job. Meanwhile the turn is over, unless the action is
-    /// `yielding`: the rules after it do not depend on it.
+    /// Chooses an action. One that failed, or succeeded without effect, waits as its ``RetryPolicy`` says, and the status shows
+    /// that. One that runs as a job, or conflicts with one, waits for that job. Meanwhile the turn is over, unless the action
+    /// is `yielding`: the rules after it do not depend on it.
     mutating func act(_ action: Action, why: String, yielding: Bool = false) -> RuleResult? {
         if case .restart(let start, _, _) = action, let member = self.view[start.name], member.isRunning, member.isLost {
             self.block(
@@ -79,43 +79,25 @@ package struct RuleContext<State> {
                 isTransient: true)
             return nil
         }
-        self.output.wanted.insert(action.id)
-        self.output.wantedKeys.insert(action.retryID)
+        self.markWanted(action)
         if self.jobs.values.contains(where: { $0.action.retryID == action.retryID }) {
             return yielding ? nil : self.wait("\(action.description) is running.", for: Self.jobInterval)
         }
-        if let failure = self.memory.failures[action.retryID] {
-            let isEarly = failure.isTooEarly(at: self.now)
-            let retry = failure.last + (isEarly ? Self.earlyPause : Self.backoff.longestDelay(after: failure.count))
-            let until =
-                isEarly ? "etcd accepts it; it is retried twice a second" : "it succeeds; the next attempt is at \(retry)"
-            self.block(action.retryKey, failure.message, until: until, since: failure.first, isTransient: true)
-            if retry > self.now {
-                if yielding { return nil }
-                let verb = isEarly ? "waits" : "failed"
-                return self.wait("\(action.description) \(verb): \(failure.message).", for: retry - self.now)
-            }
-        }
-        if let success = self.memory.successes[action.id] {
-            let retry = success.last + Self.backoff.longestDelay(after: success.count)
-            // One observation may come too early to show the effect.
-            if success.count > 1 {
-                self.block(
-                    action.retryKey, "it succeeded, but had no effect",
-                    until: "it takes effect; the next attempt is at \(retry)",
-                    isTransient: true)
-            }
-            if retry > self.now {
-                if yielding { return nil }
-                return self.wait("\(action.description) succeeded, but its effect is not visible yet.", for: retry - self.now)
-            }
-        }
+        if let delay = self.retryDelay(of: action) { return yielding ? nil : delay }
         if let job = self.resolveConflicts(of: action) {
             self.block(action.retryKey, "\(job.action.description) is running", until: "it completes", isTransient: true)
             return yielding
                 ? nil : self.wait("\(action.description) waits for \(job.action.description).", for: Self.jobInterval)
         }
         return RuleResult(action: action, why: why, requeueAfter: .zero)
+    }
+
+    /// Keeps the earlier attempts at an action from being forgotten.
+    mutating func markWanted(_ action: Action) {
+        let now = self.now
+        self.output.wanted.insert(action.historyID)
+        self.output.wantedKeys.insert(action.retryID)
+        self.all.memory.history.entries[action.historyID]?.wantedAt = now
     }
 
     /// Ends the turn with nothing done.
@@ -132,11 +114,6 @@ package struct RuleContext<State> {
                 action: action, reason: reason, since: before?.since ?? since ?? self.now,
                 unblockedWhen: until, isTransient: isTransient))
     }
-
-    /// How long to wait before etcd is asked again for a change that it refused for now.
-    static var earlyPause: Duration { .milliseconds(500) }
-
-    private static var backoff: Backoff { Backoff(base: .milliseconds(200), cap: .seconds(30)) }
 
     /// - Parameter series: See ``PendingEvent/series``.
     mutating func event(_ reason: String, _ message: String, _ type: Event.Kind = .normal, series: String? = nil) {
@@ -187,8 +164,11 @@ extension DecisionBuilder {
     package init(_ given: DecisionInput) {
         let input = given.withAdopted
         let view = ClusterView(input)
-        let output = RuleOutput(jobs: input.jobs, wantedKeys: Set(input.jobs.values.map(\.action.retryID)))
-        self.init(input: input, view: view, all: PlanningState(input, view), output: output)
+        self.init(input: input, view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
+        var history = self.memory.history
+        history.update { self.circumstances(of: $0) }
+        self.all.memory.history = history
+        for job in input.jobs.values { self.markWanted(job.action) }
     }
 
     mutating func membership<Value>(_ body: (inout MembershipRules) -> Value) -> Value {
@@ -208,10 +188,13 @@ extension DecisionBuilder {
         self.all.memory.record(error, of: action, at: self.now)
     }
 
-    /// Forgets successes that no rule asks for again: their effect was seen. To be called only when no rule took an action,
-    /// since the rules after such a one were not asked.
+    /// Forgets the attempts at actions that no rule asks for any more: their effect was seen. To be called only when no rule
+    /// took an action, since the rules after such a one were not asked.
     mutating func forgetSeenSuccesses() {
-        self.all.memory.successes = self.memory.successes.filter { self.output.wanted.contains($0.key) }
+        self.all.memory.history.entries = self.memory.history.entries.filter { id, entry in
+            self.output.wanted.contains(id) || self.memory.failures[entry.action.retryID] != nil
+                || self.now - entry.wantedAt < entry.policy.retention
+        }
     }
 
     /// Forgets failures of what is not wanted any more, as after a change of mind. To be called only when every rule was asked
@@ -265,8 +248,6 @@ extension BackupRules {
 }
 
 extension RestoreRules {
-    mutating func forgetSuccess(of action: Action) { self.all.memory.successes[action.id] = nil }
-
     mutating func forgetUnrestorableFailures() {
         self.all.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
     }

@@ -2,7 +2,7 @@ public import Backups
 public import ClusterState
 public import Domain
 public import EtcdWire
-internal import Platform
+package import Platform
 public import Resources
 public import Runtimes
 
@@ -50,7 +50,7 @@ public struct ModelCluster: Sendable, Hashable {
         public var dbSize: Int64 = 20_480
         public var dbSizeInUse: Int64 = 16_384
         /// Bytes of old revisions, which a compaction drops, and when those that it dropped are gone.
-        var historyBytes: Int64 = 0
+        package var historyBytes: Int64 = 0
         var historyEnd: Timestamp?
     }
 
@@ -225,7 +225,7 @@ public struct ModelCluster: Sendable, Hashable {
     }
 
     /// Members go on with what takes them time.
-    mutating func pass(until now: Timestamp) {
+    package mutating func pass(until now: Timestamp) {
         for index in self.nodes.indices {
             guard let end = self.nodes[index].historyEnd, end <= now else { continue }
             self.nodes[index].dbSizeInUse -= self.nodes[index].historyBytes
@@ -252,8 +252,10 @@ public struct ModelCluster: Sendable, Hashable {
     @discardableResult
     public mutating func put() -> Bool {
         guard let index = self.agreements.lastIndex(where: { self.isQuorate($0) }) else { return false }
-        // A write needs room in every member's database.
-        let full = self.live(self.agreements[index]).filter { $0.dbSize >= $0.tuning?.quota ?? .max }
+        // A write needs room in every member's database. Only etcd counts free pages.
+        let full = self.live(self.agreements[index]).filter {
+            ($0.engine == .native ? $0.dbSizeInUse : $0.dbSize) >= $0.tuning?.quota ?? .max
+        }
         for node in full where !self.agreements[index].alarms.contains(where: { $0.memberID == node.memberID }) {
             self.agreements[index].alarms.append(AlarmMember(memberID: node.memberID, alarm: .noSpace))
         }

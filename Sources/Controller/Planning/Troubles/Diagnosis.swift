@@ -40,7 +40,13 @@ package struct Diagnosis: Sendable {
             cluster: cluster, requests: Requests(), observed: observed, memory: ClusterMemory(), now: now, zones: [:])
         // The detectors take the members' names from the status.
         input.cluster.status = decide(input).status
-        let histories = metrics.mapValues { MetricsHistory(spotCheck: $0) }
+        var histories = metrics.mapValues { MetricsHistory(spotCheck: $0) }
+        for member in observed.members {
+            let samples = metrics[member.name] ?? []
+            let last = MemberMetrics.merged(
+                samples.last, status: member.status, declaredQuota: cluster.spec.external?.quota, at: samples.last?.time ?? now)
+            if let last { histories[member.name] = MetricsHistory(spotCheck: Array(samples.dropLast()) + [last]) }
+        }
         input.memory.metrics = histories
         input.memory.data = data
         var result = cluster
@@ -59,11 +65,14 @@ package struct Diagnosis: Sendable {
                     remedy: "Start it, or remove it: etcdctl member remove \(learner.id)"))
         }
 
-        let unmeasured = self.members.map(\.status.name).filter { histories[$0] == nil }
+        let unmeasured = self.members.map(\.status.name).filter { metrics[$0] == nil }
         if !unmeasured.isEmpty {
+            let hasQuota = self.members.allSatisfy { $0.quotaBytes != nil }
+            let checks = hasQuota ? "Latency and load" : "Latency, load, quota and fragmentation"
+            let others = cluster.spec.external?.metricsURLs.isEmpty == false ? " or at a metrics URL" : ""
             self.notChecked.append(
-                "Latency, load, quota and fragmentation of \(MetricText.list(unmeasured)): /metrics could not be read at the "
-                    + "client URL.")
+                "\(checks) of \(MetricText.list(unmeasured)): /metrics could not be read at the client URL\(others). Give "
+                    + "etcd's --listen-metrics-urls with --metrics-urls\(hasQuota ? "" : ", or its quota with --quota").")
         }
         if self.members.contains(where: { $0.status.endpoint.hasPrefix("https:") }) {
             let files = observed.certificateFiles.keys.sorted().joined(separator: ", ")

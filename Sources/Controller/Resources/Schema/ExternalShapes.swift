@@ -34,8 +34,16 @@ extension ExternalSpec: Fielded {
             message: self.passwordFile != nil && self.passwordSecret != nil ? "give either passwordFile or passwordSecret" : nil
         )
         list.field(
+            "metricsURLs", &self.metricsURLs, .list(of: .endpoint),
+            "etcd's --listen-metrics-urls, without a path, if the client URLs do not serve /metrics. One for each member.",
+            isOmitted: self.metricsURLs.isEmpty)
+        list.rule("metricsURLs", message: self.metricsURLs.count <= 32 ? nil : "give at most 32 URLs")
+        list.field(
+            "quota", &self.quota, .quantity(Self.quotaRange),
+            "etcd's --quota-backend-bytes, for members that do not report it. It does not change their quota.")
+        list.field(
             "clearNoSpace", &self.clearNoSpace, .bool,
-            "After a NOSPACE alarm, compact all history, defragment every member and clear the alarm.",
+            "After a NOSPACE alarm, defragment, compact all history if that is not enough, and clear the alarm.",
             isOmitted: !self.clearNoSpace)
     }
 }

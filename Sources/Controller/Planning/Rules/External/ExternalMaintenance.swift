@@ -51,10 +51,11 @@ extension RuleContext {
         return Int64(clamping: self.archivedRevisions?.position.index ?? 0)
     }
 
-    /// The quota that a member of an external cluster reports; nil for any other member, and if it reports none.
-    func reportedQuota(of member: MemberView) -> Int64? {
-        guard member.externalEndpoint != nil else { return nil }
-        if let quota = member.response?.dbSizeQuota, quota > 0 { return quota }
-        return self.input.observed.metrics[member.name]?.quotaBytes.flatMap { $0 > 0 ? Int64(exactly: $0) : nil }
+    /// The quota of a member of an external cluster: the one that it reports, or else the spec's. Nil if there is neither.
+    func externalQuota(of member: MemberView) -> Int64? {
+        let metrics = MemberMetrics.merged(
+            self.input.observed.metrics[member.name], status: member.response, declaredQuota: self.spec.external?.quota,
+            at: self.now)
+        return metrics?.quotaBytes.flatMap { Int64(exactly: $0) }
     }
 }

@@ -63,7 +63,9 @@ extension MaintenanceRules {
             (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
                 && Self.isFragmented(member, rule)
         }
-        guard let next = waiting.first, let endpoint = next.endpoint, self.jobs[.defragmentation] == nil else { return nil }
+        // One that did not help is only reported, and does not hold up the others.
+        let next = waiting.first { !self.isSuspended($0.defragmentation) } ?? waiting.first
+        guard let next, let endpoint = next.endpoint, self.jobs[.defragmentation] == nil else { return nil }
         guard self.operation == nil, self.view.isQuorate, self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) else {
             self.block(
                 "Defragment \(next.name)", "not every member is healthy", until: "every member is healthy", isTransient: true)
@@ -79,24 +81,9 @@ extension MaintenanceRules {
             yielding: true)
     }
 
-    /// Defragments a member. A leader first hands over, since a member does nothing else while it rewrites its database.
-    private mutating func defragment(
-        _ member: MemberView, _ endpoint: String, why: String, yielding: Bool = false
-    ) -> RuleResult? {
-        if member.name == self.view.leader, let heir = self.followersFirst.first(where: { $0.name != member.name }),
-            let id = heir.entry?.id
-        {
-            return self.act(
-                .moveLeader(to: heir.name, id: id, leader: endpoint),
-                why: "\(member.name) is the leader, and is about to be defragmented.",
-                yielding: yielding)
-        }
-        return self.act(.defragment(member: member.name, endpoint: endpoint), why: why, yielding: yielding)
-    }
-
     /// Whether no database shrinks any more after the last compaction. Members remove its rows some time after they have
     /// answered, and a defragmentation wins back only what is free by then.
-    private mutating func areCompactedRowsGone() -> Bool {
+    mutating func areCompactedRowsGone() -> Bool {
         guard let revision = self.memory.compaction?.revision else { return true }
         var known = self.memory.shrinkage ?? .init(revision: revision, since: self.now)
         if known.revision != revision { known = .init(revision: revision, since: self.now) }
@@ -113,7 +100,7 @@ extension MaintenanceRules {
         return self.now - known.since >= .seconds(3)
     }
 
-    private mutating func mergeDefragmented() {
+    mutating func mergeDefragmented() {
         for name in self.memory.defragmented.keys.sorted() {
             let time = self.memory.defragmented[name] ?? self.now
             if self.status.maintenance.lastDefragmentation[name] ?? Timestamp(seconds: 0) < time {
@@ -145,80 +132,5 @@ extension MaintenanceRules {
         guard let response = member.response, response.dbSize > 0 else { return false }
         let free = response.dbSize - response.dbSizeInUse
         return free >= rule.minReclaim && Double(free) * 100 >= Double(response.dbSize) * Double(rule.minFragmentation)
-    }
-
-    private var followersFirst: [MemberView] {
-        let healthy = self.view.voters.filter(\.isHealthy)
-        return healthy.filter { $0.name != self.view.leader } + healthy.filter { $0.name == self.view.leader }
-    }
-
-    // MARK: No space
-
-    /// The NOSPACE alarm: compact what may be compacted, defragment every member, disarm once there is room again.
-    mutating func handleSpaceAlarm() -> RuleResult? {
-        guard let alarms = self.input.observed.alarms else { return nil }
-        let raised = alarms.filter { $0.alarm == .noSpace }.map(\.memberID)
-        guard !raised.isEmpty else {
-            if self.operation?.type == .defragment {
-                self.event("AlarmDisarmed", "The NOSPACE alarm is cleared.")
-                self.state.spaceRecovery = nil
-                return self.wait("The NOSPACE alarm was disarmed.", for: .milliseconds(10))
-            }
-            return nil
-        }
-        guard self.view.isQuorate else { return nil }
-        if self.operation == nil {
-            self.event("AlarmRaised", "NOSPACE: a member's database reached its quota.", .warning)
-            self.state.spaceRecovery = (.compact, self.now)
-        }
-        guard self.operation?.type == .defragment, let cycle = self.operation?.startedAt else { return nil }
-        if let member = self.jobs.defragmentingMember {
-            return self.wait("\(member) is being defragmented.", for: Self.jobInterval)
-        }
-        if (self.memory.compaction?.time ?? Timestamp(seconds: 0)) < cycle {
-            if self.compactionLimit < self.view.revision, self.now - cycle < .seconds(30) {
-                return self.wait(
-                    "Waiting for the archive to have the revisions that will be compacted.", for: .milliseconds(500))
-            }
-            return self.act(
-                .compact(revision: self.view.revision, via: self.view.endpoints), why: "Compaction frees space first.")
-        }
-        if self.operation?.step == .compact, !self.areCompactedRowsGone() {
-            return self.wait("Waiting for the members to finish the compaction.", for: .milliseconds(500))
-        }
-        self.mergeDefragmented()
-        self.state.spaceRecovery?.step = .defragment
-        for member in self.followersFirst
-        where (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle {
-            guard let endpoint = member.endpoint else { continue }
-            return self.defragment(member, endpoint, why: "\(member.name) is defragmented to release its free pages.")
-        }
-        return self.disarm(raised, since: cycle)
-    }
-
-    private mutating func disarm(_ raised: [UInt64], since cycle: Timestamp) -> RuleResult? {
-        // A member raises the alarm by the quota that it runs with, which is the spec's only after a restart.
-        func isFull(_ member: MemberView, at quota: Int64) -> Bool {
-            Double(member.response?.dbSize ?? 0) >= 0.9 * Double(quota)
-        }
-        let full = self.view.listed.filter {
-            isFull($0, at: $0.process?.tuning?.quota ?? self.reportedQuota(of: $0) ?? self.quota)
-        }
-        guard full.isEmpty else {
-            let reason = "\(full.map(\.name).joined(separator: ", ")) still above 90 % of the quota"
-            if self.spec.external != nil || full.contains(where: { isFull($0, at: self.quota) }) {
-                self.block(
-                    "Disarm NOSPACE", reason, until: "keys are deleted, or \(self.spec.quotaSetting) is raised", since: cycle)
-            } else {
-                self.block(
-                    "Disarm NOSPACE", reason, until: "the members have been restarted with the new quota", isTransient: true)
-            }
-            if self.now - cycle >= .seconds(600) { self.state.spaceRecovery = nil }
-            return nil
-        }
-        self.state.spaceRecovery?.step = .disarm
-        return self.act(
-            .disarmNoSpace(members: raised, via: self.view.endpoints), why: "Every member is below 90 % of its quota.",
-            yielding: true)
     }
 }

@@ -22,6 +22,11 @@ extension RuleContext {
         return self.hasUnknownSize || wanted < self.leastQuota ? present : wanted
     }
 
+    /// The quota that a member runs with. Nil for a member of an external cluster whose quota is unknown.
+    func runningQuota(of member: MemberView) -> Int64? {
+        self.spec.external == nil ? member.process?.tuning?.quota ?? self.quota : self.externalQuota(of: member)
+    }
+
     /// Whether there is data that was not seen yet, as when a deleted cluster comes back.
     private var hasUnknownSize: Bool {
         self.view.members.contains { $0.process?.data == .present && ($0.response?.dbSize ?? $0.previous?.dbSize ?? 0) == 0 }

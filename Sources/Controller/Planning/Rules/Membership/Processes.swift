@@ -123,6 +123,7 @@ extension MembershipRules {
             due = turn == nil ? due.filter { self.isRestartRequested($0) } : []
             if due.isEmpty { return turn }
         }
+        if changesEngine, case .notYet(let turn) = self.shrinkFilesForEtcd(for: what) { return turn }
         if changesEngine, case .notYet(let turn) = self.prepareDowngrade(for: what) { return turn }
         return self.updateNext(of: due)
     }

@@ -141,7 +141,9 @@ extension RuleContext {
         let isLater = last.level > wanted.level && (member?.level ?? last.level) > wanted.level
         // Its log has to be shortened first, by a restart.
         let isBeforeLast = last.level < .withoutOlderStore && wanted.level >= .withoutOlderStore
-        let keepsLast = !self.view.isQuorate && member.map { !self.isUnusable(last, for: $0) } ?? true
+        // A file that is too large for etcd has to be defragmented first.
+        let keepsLast =
+            member.map { (!self.view.isQuorate || self.isTooLargeForEtcd($0)) && !self.isUnusable(last, for: $0) } ?? false
         guard isLater || isBeforeLast || keepsLast else { return wanted }
         // The machine may not have it any more: then both are tried in turn. One that cannot read the data ends at once.
         let failures = self.memory.failures.filter { $0.key.kind == .start && $0.value.reason == "EngineMissing" }
@@ -170,6 +172,8 @@ extension RuleContext {
         // They may still send old entries of the log.
         let rejectsV2 = wanted >= .withoutOlderStore || self.wantedEngine.type == .etcd && wanted >= EtcdLevel(3, 6)
         let isBeforeLast = rejectsV2 && levels.contains { $0 < wanted }
+        // A new member is sent the leader's file.
+        if let large = others.first(where: self.isTooLargeForEtcd) { return large.lastEngine }
         guard isBeforeReturn || isBeforeLast || self.versionRefusal != nil else { return nil }
         return others.compactMap(\.lastEngine).first { !isBeforeLast || $0.level < wanted }
     }

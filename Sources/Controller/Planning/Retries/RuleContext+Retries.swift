@@ -1,0 +1,65 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+extension RuleContext {
+    /// How long to wait before etcd is asked again for a change that it refused for now.
+    private static var earlyPause: Duration { .milliseconds(500) }
+
+    /// Whether earlier attempts allow the action now.
+    func isDue(_ action: Action) -> Bool {
+        self.memory.history[action].map { !$0.isSuspended && $0.nextAttempt <= self.now } ?? true
+    }
+
+    /// Whether the action did not help, and nothing has changed since. It stays suspended for as long as a rule asks.
+    mutating func isSuspended(_ action: Action) -> Bool {
+        guard self.memory.history[action]?.isSuspended == true else { return false }
+        self.markWanted(action)
+        return true
+    }
+
+    /// Applies the action's ``RetryPolicy``, and reports earlier attempts in `status.blocked`.
+    /// - Returns: The wait; nil if the action may be attempted now.
+    mutating func retryDelay(of action: Action) -> RuleResult? {
+        let (entry, failure) = (self.memory.history[action], self.memory.failures[action.retryID])
+        if let entry, entry.isSuspended { return self.reportSuspension(of: action, entry) }
+        if let failure, failure.isTooEarly(at: self.now) {
+            self.block(
+                action.retryKey, failure.message, until: "etcd accepts it; it is retried twice a second", since: failure.first,
+                isTransient: true)
+            return self.wait(until: failure.last + Self.earlyPause, "\(action.description) waits: \(failure.message).")
+        }
+        let retry = entry?.nextAttempt ?? self.now
+        if let message = failure?.message ?? entry?.failure {
+            self.block(
+                action.retryKey, message, until: "it succeeds; the next attempt is at \(retry)", since: failure?.first,
+                isTransient: true)
+            return self.wait(until: retry, "\(action.description) failed: \(message).")
+        }
+        // One observation may come too early to show the effect.
+        if let entry, entry.ineffective > 1 {
+            self.block(
+                action.retryKey, "it succeeded, but had no effect", until: "it takes effect; the next attempt is at \(retry)",
+                isTransient: true)
+        }
+        return self.wait(until: retry, "\(action.description) succeeded, but its effect is not visible yet.")
+    }
+
+    private func wait(until time: Timestamp, _ why: String) -> RuleResult? {
+        time > self.now ? self.wait(why, for: time - self.now) : nil
+    }
+
+    private mutating func reportSuspension(of action: Action, _ entry: ActionHistory.Entry) -> RuleResult {
+        let attempts = entry.ineffective == 1 ? "the last attempt" : "\(entry.ineffective) attempts"
+        let reason = "\(attempts) did not help\(entry.failure.map { ": \($0)" } ?? "")"
+        if !self.cluster.status.blocked.contains(where: { $0.action == action.retryKey && !$0.goesOnByItself }) {
+            self.event("ActionSuspended", "\(action.description) is not repeated, because \(reason).", .warning)
+        }
+        let change = entry.circumstances?.sizes.isEmpty == false ? "a database's size" : "the membership"
+        self.block(
+            action.retryKey, reason,
+            until: "the spec or \(change) changes; to retry now, run quorate pause \(self.name) and quorate resume \(self.name)"
+        )
+        return self.wait("\(action.description) is suspended, because \(reason).", for: Self.steadyInterval)
+    }
+}
