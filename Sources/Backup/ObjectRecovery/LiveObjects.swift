@@ -9,6 +9,8 @@ package struct LiveObjects: Sendable {
     private static let pageSize = 32
     /// etcd's default `--max-txn-ops`.
     private static let maxOperations = 128
+    /// Keys of a page without values.
+    private static let keyPageSize = 2000
     /// How many resources and other keys ``largestResources()`` looks at.
     private static let maxResources = 2000
 
@@ -42,13 +44,32 @@ package struct LiveObjects: Sendable {
         try await self.client.range(RangeRequest(key: key.bytes, revision: revision)).kvs.first
     }
 
-    package func services() async throws(EtcdError) -> [ObjectSummary] {
-        var services: [ObjectSummary] = []
-        try await self.list(self.layout.prefix(of: .services)) { stored in
-            if let service = ObjectSummary(stored, self.layout) { services.append(service) }
-            return true
+    /// Reads what the checks need to know about some objects. Only what changed since `previous` is transferred, and the
+    /// formats in use are looked up once.
+    /// - Parameter lookups: Gets the current versions of `keys`, and returns what else is needed.
+    package func refreshed(
+        _ previous: CurrentObjects, keys: [StorageKey], lookups: (CurrentObjects) -> [ObjectLookup]
+    ) async throws(EtcdError) -> CurrentObjects {
+        var current = previous
+        let objects = try await self.read(keys, known: previous.objects)
+        current.setObjects(objects.values)
+        var others: Set<StorageKey> = []
+        var formats: [ObjectListing: Set<StoredFormat>] = [:]
+        for lookup in Set(lookups(current)) {
+            switch lookup {
+            case .object(let key): others.insert(key)
+            case .list(let listing): others.formUnion(try await self.keys(in: listing))
+            case .format(let format, let listing):
+                if current.formats[listing]?[format] == nil { formats[listing, default: []].insert(format) }
+            }
         }
-        return services
+        for (listing, wanted) in formats {
+            let usage = try await self.usage(of: wanted, in: listing)
+            current.formats[listing, default: [:]].merge(usage) { $1 }
+        }
+        let related = try await self.read(Array(others.subtracting(keys)), known: previous.objects)
+        current.setObjects(Array(objects.values) + related.values)
+        return current
     }
 
     package func definitions() async throws(EtcdError) -> [ResourceDefinition] {
@@ -60,15 +81,29 @@ package struct LiveObjects: Sendable {
         return definitions.compactMap(\.self)
     }
 
-    /// Those of some encryption keys that no object of a key's resource uses; nil if the resource has no objects.
-    package func unused(_ encryptionKeys: Set<String>, beside key: StorageKey) async throws(EtcdError) -> Set<String>? {
-        var unused: Set<String>?
-        try await self.list(KeyLayout(prefix: key.root).prefix(of: key.resource)) { stored in
-            unused = unused ?? encryptionKeys
-            if case .encrypted(let keyID)? = StorageEncoding(stored.value) { unused?.remove(keyID) }
-            return unused != []
+    private func keys(in listing: ObjectListing) async throws(EtcdError) -> [StorageKey] {
+        var keys: [StorageKey] = []
+        try await self.list(listing.prefix, keysOnly: true) { stored in
+            if let key = self.layout.parse(stored.key), key.name.hasSuffix(listing.nameSuffix) { keys.append(key) }
+            return true
         }
-        return unused
+        return keys
+    }
+
+    /// Reads objects only until each format has been seen.
+    private func usage(
+        of formats: Set<StoredFormat>, in listing: ObjectListing
+    ) async throws(EtcdError) -> [StoredFormat: StoredFormat.Usage] {
+        var unseen = formats
+        var isEmpty = true
+        try await self.list(listing.prefix) { stored in
+            isEmpty = false
+            unseen.subtract(StoredFormat.all(of: stored.value, in: listing.resource))
+            return !unseen.isEmpty
+        }
+        var usage: [StoredFormat: StoredFormat.Usage] = [:]
+        for format in formats { usage[format] = isEmpty ? .unknown : unseen.contains(format) ? .unused : .used }
+        return usage
     }
 
     /// The oldest revision that is not compacted. A member's status lacks it, so it is found by bisection.
@@ -109,8 +144,9 @@ package struct LiveObjects: Sendable {
         return rows.sorted { $0.bytes > $1.bytes }
     }
 
-    private func list(_ prefix: [UInt8], shouldContinue: (KeyValue) -> Bool) async throws(EtcdError) {
-        var request = RangeRequest(key: prefix, rangeEnd: KeyRange(prefix: prefix).end ?? [0], limit: Int64(Self.pageSize))
+    private func list(_ prefix: [UInt8], keysOnly: Bool = false, shouldContinue: (KeyValue) -> Bool) async throws(EtcdError) {
+        let limit = Int64(keysOnly ? Self.keyPageSize : Self.pageSize)
+        var request = RangeRequest(key: prefix, rangeEnd: KeyRange(prefix: prefix).end ?? [0], limit: limit, keysOnly: keysOnly)
         while true {
             let page = try await self.client.range(request)
             guard page.kvs.allSatisfy(shouldContinue), page.more, let last = page.kvs.last else { return }

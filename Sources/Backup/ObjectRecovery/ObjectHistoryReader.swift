@@ -52,6 +52,23 @@ package struct ObjectHistoryReader {
     /// The object at the requested point in time, and the objects that may be related to it.
     package mutating func pastObjects() throws(RecoveryError) -> PastObjects {
         let key = self.request.key(of: try self.resource())
+        let past = try self.pastObjects(of: key)
+        guard self.request.verb == .undelete, self.request.target == nil, let claim = past.deletedClaim,
+            let volume = past.objects.first(where: { $0.key == past.root })
+        else { return past }
+        // A volume is normally deleted after its claim. To bring back both, go back to where the claim's deletion began.
+        if let state = try? self.history.state(beforeDeleting: claim.bytes, since: self.request.since),
+            let both = try? PastObjects(root: key, in: state, self.request.layout, includesRelated: true),
+            both.objects.contains(where: { $0.key == past.root && $0.isSameObject(as: volume) && !$0.isTerminating }),
+            both.objects.contains(where: volume.isBound)
+        {
+            return both
+        }
+        // The search has invalidated the first state.
+        return try self.pastObjects(of: key)
+    }
+
+    private mutating func pastObjects(of key: StorageKey) throws(RecoveryError) -> PastObjects {
         let state =
             if let target = self.request.target { try self.history.state(at: target) } else {
                 try self.history.state(beforeDeleting: key.bytes, since: self.request.since)

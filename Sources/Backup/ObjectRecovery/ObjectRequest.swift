@@ -37,6 +37,8 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
     /// See ``UndeletePlanner/possibleDependents``.
     package var includesEncrypted = false
     package var allowsUnusedKey = false
+    /// Names from ``ObjectCheck/skippableNames``. It is optional because older clients do not send it.
+    package var skippedChecks: [String]?
     package var isApproved = false
     /// The ID of the plan that was approved; nil to approve any.
     package var plan: String?
@@ -48,6 +50,10 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
     }
 
     package var layout: KeyLayout { KeyLayout(prefix: self.etcdPrefix) }
+
+    package var checks: ObjectChecks {
+        ObjectChecks(skipping: (self.skippedChecks ?? []) + (self.allowsUnusedKey ? [ObjectCheck.encryptionName] : []))
+    }
 
     /// Nil for the point before the object's last deletion.
     package var target: RestoreTarget? {

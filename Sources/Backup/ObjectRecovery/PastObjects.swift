@@ -50,6 +50,12 @@ package struct PastObjects: Sendable {
         return namespaces
     }
 
+    /// For a root that is a PersistentVolume: its claim, if that was already deleted or being deleted.
+    var deletedClaim: StorageKey? {
+        guard let volume = self.objects.first(where: { $0.key == self.root }) else { return nil }
+        return self.objects.contains { volume.isBound(to: $0) && !$0.isTerminating } ? nil : volume.boundClaim
+    }
+
     /// Reads the values of some of ``objects``, in the given order. Blocks.
     package func values(of keys: [StorageKey]) throws(RecoveryError) -> [KeyValue] {
         var values: [KeyValue] = []

@@ -11,7 +11,10 @@ package enum UndeleteView {
         let back = keys.filter { $0.fate == .comesBack }
         var lines = ["Keys\(place) at revision \(findings.revision), compared with now, revision \(findings.seenRevision)"]
         lines += findings.reasons.map { "  \($0)" } + [""]
-        if back.isEmpty {
+        let held = Dictionary(grouping: keys.filter { $0.fate == .failed }) { $0.reason ?? "" }
+        if back.isEmpty, !held.isEmpty {
+            lines.append("No missing key\(place) can be restored.")
+        } else if back.isEmpty {
             lines.append("Nothing to restore: no key\(place) from that point in time is missing.")
             if order.target == .latest {
                 lines.append(
@@ -39,7 +42,11 @@ package enum UndeleteView {
                 )
             }
         }
-        return lines + self.others(keys, findings)
+        lines += self.others(keys, findings)
+        for (reason, keys) in held.sorted(by: { $0.key < $1.key }) {
+            lines += ["", "\(style.paint("Held back", .red)), because \(reason):"] + keys.map { "  \($0.key)" }
+        }
+        return lines + (findings.warnings.isEmpty ? [] : [""] + findings.warnings)
     }
 
     /// What is not written, and how to have it.

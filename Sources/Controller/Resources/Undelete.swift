@@ -12,6 +12,8 @@ public struct UndeleteRequest: Sendable, Hashable {
     public var takesEndedLeases = false
     /// Keys that a later revision deleted stay away.
     public var deletedUntil: Int64?
+    /// The names of the checks of Kubernetes objects that do not hold a key back.
+    package var skippedChecks: [String] = []
     /// Whether to write.
     public var isApproved = false
     /// The list that was approved; nil to write whatever there is.
@@ -105,7 +107,7 @@ public struct UndeleteKey: Sendable, Hashable {
         case writtenAgain = "WrittenAgain"
         /// Was to come back, but somebody wrote it meanwhile.
         case changedMeanwhile = "ChangedMeanwhile"
-        /// Was to come back, and could not be written.
+        /// Was to come back, and could not be written. Before the findings, it means that a check holds the key back.
         case failed = "Failed"
     }
 
@@ -137,6 +139,8 @@ public struct UndeleteFindings: Sendable, Hashable {
     public var revision: Int64
     /// How the moment was found: a sentence each.
     public var reasons: [String] = []
+    /// What may go wrong with the Kubernetes objects among the keys: a sentence each.
+    package var warnings: [String] = []
     /// The revision at which the cluster was looked at.
     public var seenRevision: Int64
     /// What an approval names. The same for the same keys, values and leases.

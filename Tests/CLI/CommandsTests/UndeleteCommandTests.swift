@@ -81,6 +81,22 @@ struct UndeleteCommandTests {
         }
     }
 
+    @Test("Keys that a check holds back are listed with the reason, and fail the command")
+    func heldBack() async throws {
+        var key = UndeleteKey(key: "/o/1", fate: .failed, size: 1, revision: 9)
+        key.reason = "namespaces/shop is terminating"
+        try await FakeController.run { [key] _ in
+            Self.answer([.key(key), Self.findings("")])
+        } _: { controller, address in
+            let held = Recorder()
+            let flags = ["--approve", "--skip-check", "owner", "--allow-unused-key"]
+            #expect(await held.run(Self.question + flags, at: address) == .failed)
+            #expect(held.out.contains("Held back, because namespaces/shop is terminating:\n  /o/1"), "\(held.out)")
+            let order = try UndeleteRequest(json: try #require(controller.requests.first).body)
+            #expect(order.skippedChecks == ["owner", "encryption"])
+        }
+    }
+
     @Test(
         "How it ends",
         arguments: [

@@ -5,7 +5,13 @@ extension FuzzTarget {
     /// Reads the bytes as a key and as a value, and uses the object in every way.
     package static func decodeKubernetes(_ bytes: [UInt8]) {
         if let key = StorageKey(bytes) { precondition(key.bytes == bytes) }
-        _ = ObjectMetadata(bytes)
+        _ = KeyLayout(inferredFrom: bytes, value: bytes)
+        if let metadata = ObjectMetadata(bytes), let resource = APIResource.builtIn(named: metadata.kind) {
+            _ = ObjectSummary(key: KeyLayout().key(resource, name: metadata.name), value: bytes)
+        }
+        var editor = ObjectEditor(bytes)
+        try? editor.cancelDeletion(earlier: bytes)
+        try? editor.retainVolume()
         guard let object = try? DecodedObject(bytes, revision: 1) else { return }
         let cleaned = object.cleanedForApply()
         precondition(object.differences(from: object).isEmpty)

@@ -13,6 +13,21 @@ struct CBORReader {
         return node
     }
 
+    /// Finds a member of a self-described map.
+    /// - Returns: Its value, and where the bytes of that are.
+    static func member(_ name: String, of bytes: [UInt8]) throws(ObjectDecodingError) -> (node: Node, range: Range<Int>) {
+        var reader = CBORReader(rest: bytes.dropFirst(3))
+        let map = try reader.head()
+        guard map.major == 5 else { throw .notAnObject }
+        for _ in 0..<map.argument {
+            let key = try reader.item(depth: 1)
+            let start = reader.rest.startIndex
+            let node = try reader.item(depth: 1)
+            if key.string == name { return (node, start..<bytes.count - reader.rest.count) }
+        }
+        throw .notAnObject
+    }
+
     private mutating func item(depth: Int) throws(ObjectDecodingError) -> Node {
         self.nodes += 1
         guard depth <= Limits.storedObject.depth, self.nodes <= Limits.storedObject.nodes else { throw .malformed }

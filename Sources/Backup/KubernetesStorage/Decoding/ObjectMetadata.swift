@@ -21,6 +21,9 @@ package struct ObjectMetadata: Sendable, Hashable {
     package var owners: [Owner] = []
     package var finalizers: [String] = []
 
+    /// ``apiVersion`` without its group.
+    var version: String { String(self.apiVersion.split(separator: "/").last ?? "") }
+
     /// Nil if the value is encrypted or is not a Kubernetes object. Damage outside the metadata may go unnoticed.
     package init?(_ value: [UInt8]) {
         guard value.count <= Limits.storedObject.size else { return nil }
@@ -98,7 +101,7 @@ package struct ObjectMetadata: Sendable, Hashable {
     }
 
     /// Finds members of a JSON object by matching its quotes and brackets.
-    private static func members(
+    static func members(
         _ keys: [String], of json: ArraySlice<UInt8>
     ) throws(ObjectDecodingError) -> [(key: String, value: ArraySlice<UInt8>)] {
         guard json.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else { throw .notAnObject }

@@ -13,6 +13,36 @@ package struct KeyLayout: Sendable, Hashable {
         self.roots = openShift.contains(self.root) ? openShift : [self.root]
     }
 
+    /// The layout of the API server that stored a key, whatever its prefix; nil if nothing suggests a Kubernetes object.
+    package init?(inferredFrom key: [UInt8], value: [UInt8]) {
+        let metadata = ObjectMetadata(value)
+        func fits(_ candidate: StorageKey) -> Bool {
+            let resource = candidate.resource
+            guard let metadata else { return resource.kind != nil || candidate.definitionName != nil }
+            return candidate.name == metadata.name && candidate.namespace == metadata.namespace
+                && (resource.kind == metadata.kind || metadata.apiVersion.hasPrefix("\(resource.group)/"))
+        }
+        if metadata != nil || StoredFormat.encryptionKey(of: value) != nil {
+            // A root can look like a group, as `/example.com/` does, so built-in resources are preferred.
+            let roots = key.indices.lazy.filter { key[$0] == UInt8(ascii: "/") }.prefix(16)
+            let candidates = Array(roots).compactMap { StorageKey(key, roots: [String(decoding: key[...$0], as: UTF8.self)]) }
+            let fitting = candidates.filter { fits($0) && KeyLayout(prefix: $0.root).root == $0.root }
+            let isStandard = metadata == nil && StorageKey(key) != nil
+            if !isStandard, let best = fitting.first(where: { $0.resource.kind != nil }) ?? fitting.last {
+                self.init(prefix: best.root)
+                return
+            }
+        }
+        guard let root = StorageKey(key)?.root else { return nil }
+        self.init(prefix: root)
+    }
+
+    /// Compares the roots, so that OpenShift's two prefixes give the same layout.
+    package static func == (left: Self, right: Self) -> Bool { left.roots == right.roots }
+
+    /// Hashes the roots.
+    package func hash(into hasher: inout Hasher) { hasher.combine(self.roots) }
+
     /// Nil if the key is not that of an object of this API server.
     package func parse(_ key: [UInt8]) -> StorageKey? { StorageKey(key, roots: self.roots) }
 
@@ -29,7 +59,13 @@ extension APIResource {
     package static let definitions = Self.known("customresourcedefinitions")
     package static let services = Self.known("services")
     static let endpoints = Self.known("endpoints")
+    static let endpointSlices = Self.known("endpointslices")
+    static let serviceCIDRs = Self.known("servicecidrs")
+    static let nodes = Self.known("nodes")
     static let volumes = Self.known("persistentvolumes")
+    static let claims = Self.known("persistentvolumeclaims")
+    static let resourceClaims = Self.known("resourceclaims")
+    static let priorityClasses = Self.known("priorityclasses")
 
     /// Whether its objects are written all the time, and are of no use after a deletion.
     package var isTransient: Bool { self.kind == "Event" || self.kind == "Lease" }
@@ -47,5 +83,20 @@ extension StorageKey {
     /// The name of the CRD that defines the object; nil for a built-in resource.
     var definitionName: String? {
         self.resource.kind == nil && !self.resource.group.isEmpty ? "\(self.resource.plural).\(self.resource.group)" : nil
+    }
+
+    var definitionKey: StorageKey? {
+        self.definitionName.map { StorageKey(root: self.root, resource: .definitions, namespace: "", name: $0) }
+    }
+
+    /// For the key of a CRD: the resource that it defines.
+    var definedResource: APIResource? {
+        let parts = self.name.split(separator: ".", maxSplits: 1).map(String.init)
+        return self.resource == .definitions && parts.count == 2 ? APIResource(group: parts[1], plural: parts[0]) : nil
+    }
+
+    /// The key of the object of another resource that has the same namespace and name.
+    func sibling(_ resource: APIResource) -> StorageKey {
+        StorageKey(root: self.root, resource: resource, namespace: self.namespace, name: self.name)
     }
 }

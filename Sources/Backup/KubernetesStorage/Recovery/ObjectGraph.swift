@@ -55,6 +55,18 @@ package struct ObjectGraph: Sendable {
             self.objects.indices.filter { self.objects[$0].key.resource == .endpoints && services.contains(name($0)) })
     }
 
+    /// Each PersistentVolume that is bound to a claim of the graph, with that claim.
+    var bindings: [(volume: Int, claim: Int)] {
+        var claims: [StorageKey: Int] = [:]
+        for (index, object) in self.objects.enumerated() where object.key.resource == .claims { claims[object.key] = index }
+        return self.objects.enumerated().compactMap { index, object in
+            guard let claim = object.boundClaim.flatMap({ claims[$0] }), object.isBound(to: self.objects[claim]) else {
+                return nil
+            }
+            return (index, claim)
+        }
+    }
+
     /// Orders objects so that each follows its owners, its namespace and its CRD.
     /// - Returns: Families: an object with its dependents. Controllers cannot interfere with one that is written in a single
     ///   transaction. Otherwise a Deployment gets a new ReplicaSet before the old one is back.
@@ -97,10 +109,11 @@ package struct ObjectGraph: Sendable {
     private static func priority(_ object: ObjectSummary) -> Int {
         let isReadable = object.metadata != nil
         return switch object.key.resource.kind {
-        case "CustomResourceDefinition", "PersistentVolume": 0
+        case "CustomResourceDefinition", "PersistentVolume", "ServiceCIDR": 0
         case "Namespace": 1
         case "PersistentVolumeClaim", "ServiceAccount", "Endpoints": 2
         case "ReplicaSet", "ControllerRevision": object.owners.isEmpty ? 5 : 2
+        case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "APIService": 6
         case nil, "Deployment", "StatefulSet", "DaemonSet", "ReplicationController", "CronJob", "Job", "Pod": isReadable ? 4 : 5
         default: isReadable ? 3 : 6
         }

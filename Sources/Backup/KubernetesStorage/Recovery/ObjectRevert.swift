@@ -30,6 +30,16 @@ package struct ObjectRevert: Sendable {
         return bindings[0] == bindings[1] ? nil : "its binding has changed, and Kubernetes could reclaim the volume"
     }
 
+    /// The revert as the checks see it.
+    /// - Parameter object: The summary of the earlier version.
+    package func write(of object: ObjectSummary) -> ProposedWrite {
+        var write = ProposedWrite(.revert, object)
+        if let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) {
+            write.versions = (before.node, now.node)
+        }
+        return write
+    }
+
     /// Changes whenever what would be overwritten does, apart from the status. It may hold secrets.
     package var identity: [UInt8] {
         self.current.flatMap(Self.decode)?.cleanedForApply().node.json() ?? self.current ?? []

@@ -1,20 +1,5 @@
-internal import YAML
-
 /// What recovery needs to know about one version of an object. It does not hold the value, which may be large or secret.
 package struct ObjectSummary: Sendable, Hashable {
-    /// The facts of the kinds that can conflict with the cluster, or that Kubernetes derives from others.
-    enum Details: Sendable, Hashable {
-        /// Such as `cluster IP 10.0.0.7` and `node port 30080`.
-        case service(allocations: [String])
-        case claim(volume: String)
-        /// The claim is a UID, or `NAMESPACE/NAME` for a volume that is reserved but not bound.
-        case volume(claim: String?, isDeletedOnRelease: Bool)
-        case definition(versions: [String])
-        case namespace(hasFinalizers: Bool)
-        case managedEndpointSlice
-        case job(isFinished: Bool, hasTTL: Bool)
-    }
-
     package var key: StorageKey
     package var createRevision: Int64
     package var modRevision: Int64
@@ -22,10 +7,16 @@ package struct ObjectSummary: Sendable, Hashable {
     package var size: Int
     /// Nil if the value is encrypted or malformed.
     package var metadata: ObjectMetadata?
-    /// See ``StorageEncoding``; nil unless the value is encrypted.
+    /// See ``StoredFormat/encrypted(key:)``; nil unless the value is encrypted.
     package var encryptionKey: String?
     private var isLeased: Bool
     var details: Details?
+    /// What only one object of its kind may hold, such as `cluster IP 10.0.0.7` and `node port 30080`.
+    var allocations: [String] = []
+    /// A Service's cluster IPs, a Node's pod CIDRs, or the ranges of a ServiceCIDR.
+    var addresses: [IPRange] = []
+    /// The Services that kube-apiserver must reach in order to serve requests.
+    var backends: [StorageKey] = []
     /// The end of a value without readable metadata. It identifies a ciphertext, because each has its own nonce.
     private var fingerprint: [UInt8] = []
 
@@ -36,8 +27,8 @@ package struct ObjectSummary: Sendable, Hashable {
         self.size = value.count
         self.isLeased = lease != 0
         self.metadata = ObjectMetadata(value)
-        self.details = Self.details(of: key.resource.kind, value)
-        if case .encrypted(let keyID)? = StorageEncoding(value) { self.encryptionKey = keyID }
+        self.encryptionKey = StoredFormat.encryptionKey(of: value)
+        self.readDetails(value)
         if self.metadata == nil { self.fingerprint = [UInt8](value.prefix(96) + value.suffix(32)) }
     }
 
@@ -55,6 +46,32 @@ package struct ObjectSummary: Sendable, Hashable {
 
     package var isTerminating: Bool { self.metadata?.isTerminating == true }
     var owners: [ObjectMetadata.Owner] { self.metadata?.owners ?? [] }
+
+    var formats: [StoredFormat] {
+        StoredFormat.all(encryptionKey: self.encryptionKey, metadata: self.metadata, in: self.key.resource)
+    }
+
+    /// For a PersistentVolumeClaim: the volume that it names.
+    var volumeKey: StorageKey? {
+        guard case .claim(let volume)? = self.details, !volume.isEmpty else { return nil }
+        return StorageKey(root: self.key.root, resource: .volumes, namespace: "", name: volume)
+    }
+
+    /// For a PersistentVolume: the claim that it is or was bound to.
+    package var boundClaim: StorageKey? {
+        guard case .volume(let volume)? = self.details, volume.claimUID != nil else { return nil }
+        return volume.claim
+    }
+
+    /// Whether this is a PersistentVolume that is bound to that very claim.
+    package func isBound(to claim: ObjectSummary) -> Bool {
+        guard case .volume(let volume)? = self.details else { return false }
+        return self.boundClaim == claim.key && volume.refers(to: claim)
+    }
+
+    var isDeletedOnRelease: Bool {
+        if case .volume(let volume)? = self.details { volume.isDeletedOnRelease } else { false }
+    }
 
     /// Whether both are versions of one object, and not two objects of the same name.
     package func isSameObject(as other: ObjectSummary) -> Bool {
@@ -82,8 +99,8 @@ package struct ObjectSummary: Sendable, Hashable {
     /// addresses that other pods may have by now.
     var isLeftToController: Bool {
         let workloads = ["ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job"]
-        return self.details == .managedEndpointSlice
-            || self.key.resource.kind == "Pod" && self.owners.contains { workloads.contains($0.kind) }
+        if case .endpoints(_, _, isManaged: true)? = self.details { return true }
+        return self.key.resource.kind == "Pod" && self.owners.contains { workloads.contains($0.kind) }
     }
 
     /// Whether Kubernetes creates it in each new namespace.
@@ -97,40 +114,5 @@ package struct ObjectSummary: Sendable, Hashable {
         let kind = self.key.resource.kind ?? ""
         return self.isNamespaceDefault && kind == "ConfigMap"
             || ["ReplicaSet", "ControllerRevision"].contains(kind) && !self.owners.isEmpty || kind == "Endpoints"
-    }
-
-    private static func details(of kind: String?, _ value: [UInt8]) -> Details? {
-        var node: Node? { try? DecodedObject(value, revision: nil).node }
-        switch kind {
-        case "Service":
-            guard let spec = node?["spec"] else { return nil }
-            let addresses = (spec["clusterIPs"]?.sequence ?? [spec["clusterIP"] ?? .null]).compactMap(\.string)
-            let ports = (spec["ports"]?.sequence ?? []).map { $0["nodePort"] } + [spec["healthCheckNodePort"]]
-            return .service(
-                allocations: addresses.filter { !["", "None"].contains($0) }.map { "cluster IP \($0)" }
-                    + ports.compactMap { $0?.int }.filter { $0 != 0 }.map { "node port \($0)" })
-        case "PersistentVolumeClaim": return node?["spec"]?["volumeName"]?.string.map { .claim(volume: $0) }
-        case "PersistentVolume":
-            guard let spec = node?["spec"] else { return nil }
-            let claim = spec["claimRef"].map {
-                $0["uid"]?.string ?? "\($0["namespace"]?.string ?? "")/\($0["name"]?.string ?? "")"
-            }
-            return .volume(
-                claim: claim,
-                isDeletedOnRelease: ["Delete", "Recycle"].contains(spec["persistentVolumeReclaimPolicy"]?.string))
-        case "CustomResourceDefinition":
-            return node?["spec"]?["versions"]?.sequence.map { .definition(versions: $0.compactMap { $0["name"]?.string }) }
-        case "Namespace": return node.map { .namespace(hasFinalizers: $0["spec"]?["finalizers"]?[0] != nil) }
-        case "Job":
-            guard let job = node else { return nil }
-            let isFinished = job["status"]?["conditions"]?.sequence?.contains {
-                ["Complete", "Failed"].contains($0["type"]?.string) && $0["status"]?.string == "True"
-            }
-            return .job(isFinished: isFinished == true, hasTTL: job["spec"]?["ttlSecondsAfterFinished"] != nil)
-        case "EndpointSlice":
-            let manager = node?["metadata"]?["labels"]?["endpointslice.kubernetes.io/managed-by"]?.string
-            return manager?.hasSuffix("-controller.k8s.io") == true ? .managedEndpointSlice : nil
-        default: return nil
-        }
     }
 }

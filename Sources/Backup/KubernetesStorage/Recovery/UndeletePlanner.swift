@@ -1,11 +1,11 @@
-/// Decides which objects to write in order to undo the deletion of one of them.
+/// Decides which objects to write in order to undo the deletion of one of them, or to restore a list of missing keys.
 ///
 /// The scope depends only on the earlier state, so a preview, its approval and a repeated run agree on it. What is done with
 /// each object in it depends on the running cluster, and is decided again whenever that was read.
 package struct UndeletePlanner: Sendable {
     /// What is done with one object.
     package enum Decision: Sendable, Hashable {
-        /// Write the earlier version if the key still has this mod revision, which is 0 for a missing key.
+        /// Write ``Step/value(earlier:current:)`` if the key still has this mod revision, which is 0 for a missing key.
         case write(expectedRevision: Int64)
         /// It exists, and is not being deleted.
         case exists
@@ -21,13 +21,46 @@ package struct UndeletePlanner: Sendable {
         package var decision: Decision
         /// See ``ObjectGraph/families(of:)``.
         package var family: Int
+        /// Whether this is a PersistentVolume that must be written with the reclaim policy `Retain`.
+        ///
+        /// Restoring the claim too is not enough. A deletion that is still under way, the garbage collector or a GitOps sync
+        /// can remove the claim again, and Kubernetes would then erase data that had survived.
+        package var retainsVolume = false
+
+        /// Nil unless the object is to be written.
+        package var expectedRevision: Int64? {
+            if case .write(let revision) = self.decision { revision } else { nil }
+        }
+
+        /// The value to write.
+        /// - Parameter current: The version that is being deleted, if there is one. Its edits are kept.
+        package func value(earlier: [UInt8], current: [UInt8]?) throws(ObjectDecodingError) -> [UInt8] {
+            var editor = ObjectEditor(current ?? earlier)
+            if current != nil || self.object.isTerminating { try editor.cancelDeletion(earlier: earlier) }
+            if self.retainsVolume, ObjectSummary(key: self.object.key, value: editor.value).isDeletedOnRelease {
+                try editor.retainVolume()
+            }
+            return editor.value
+        }
+    }
+
+    /// What an object needs, before any check.
+    private enum Need {
+        case nothing(Decision)
+        case write(ProposedWrite)
     }
 
     private let graph: ObjectGraph
-    private let root: Int
+    private let checks: ObjectChecks
+    /// The objects that were asked for by name or by prefix.
+    private let requested: Set<Int>
     private let families: [[Int]]
-    /// The objects of the scope that are dependents whatever encrypted values hide.
+    /// The objects of the scope that belong to it whatever encrypted values hide.
     private let known: Set<Int>
+    /// The volumes that are in the scope only for the sake of their claims, each with its claim.
+    private var claims: [Int: Int] = [:]
+    /// False for a restore by prefix, which never changes an existing key.
+    private let cancelsDeletions: Bool
     /// Encrypted objects outside the scope that may be dependents.
     package let possibleDependents: [ObjectSummary]
 
@@ -42,8 +75,10 @@ package struct UndeletePlanner: Sendable {
         let parents = ObjectGraph(clusterScoped).cascade(from: roots).map { clusterScoped[$0] }
         let names = Set(parents.map(\.key.name))
         let ownsEncrypted = parents.contains { $0.key.resource.kind == nil }
+        let claims = Set(parents.compactMap(\.boundClaim))
         return { object in
-            ownsEncrypted && object.encryptionKey != nil
+            if claims.contains(object.key) { return true }
+            return ownsEncrypted && object.encryptionKey != nil
                 || !names.isDisjoint(
                     with: [object.key.namespace, object.key.definitionName ?? object.key.namespace] + object.owners.map(\.name))
         }
@@ -52,7 +87,7 @@ package struct UndeletePlanner: Sendable {
     /// - Parameters:
     ///   - objects: The earlier state. The result is nil if it lacks the root.
     ///   - includesEncrypted: Whether to treat all ``possibleDependents`` as dependents.
-    package init?(root: StorageKey, among objects: [ObjectSummary], includesEncrypted: Bool = false) {
+    package init?(root: StorageKey, among objects: [ObjectSummary], includesEncrypted: Bool = false, checks: ObjectChecks) {
         guard let root = objects.firstIndex(where: { $0.key == root }) else { return nil }
         let graph = ObjectGraph(objects)
         let known = graph.cascade(from: [root])
@@ -64,93 +99,164 @@ package struct UndeletePlanner: Sendable {
         let possible = objects.indices.filter {
             objects[$0].encryptionKey != nil && !known.contains($0) && namespaces.contains(objects[$0].key.namespace)
         }
+        var partners: Set<Int> = []
+        for (volume, claim) in graph.bindings where known.contains(volume) != known.contains(claim) {
+            partners.formUnion([volume, claim])
+            if known.contains(claim) { self.claims[volume] = claim }
+        }
+        let dependents = includesEncrypted ? graph.cascade(from: [root] + possible) : known
         self.graph = graph
-        self.root = root
-        self.known = known
-        self.families = graph.families(of: includesEncrypted ? graph.cascade(from: [root] + possible) : known)
-        self.possibleDependents = includesEncrypted ? [] : possible.map { objects[$0] }
+        self.checks = checks
+        self.requested = [root]
+        self.known = known.union(partners)
+        self.families = graph.families(of: dependents.union(partners))
+        self.cancelsDeletions = true
+        self.possibleDependents = includesEncrypted ? [] : possible.filter { !partners.contains($0) }.map { objects[$0] }
+    }
+
+    /// Plans to write exactly these objects, each only if its key is missing.
+    /// - Parameter parents: The other objects of the earlier state that pass ``isParent(ofAny:)``.
+    package init(restoring objects: [ObjectSummary], parents: [ObjectSummary], checks: ObjectChecks) {
+        let graph = ObjectGraph(objects + parents)
+        self.graph = graph
+        self.checks = checks
+        self.requested = Set(objects.indices)
+        self.known = Set(objects.indices)
+        self.families = graph.families(of: Set(objects.indices))
+        self.cancelsDeletions = false
+        self.possibleDependents = []
+    }
+
+    /// A test for the keys that may be the namespace, the CRD or an owner of one of these objects.
+    package static func isParent(ofAny objects: [ObjectSummary]) -> (StorageKey) -> Bool {
+        var names: [String: Set<String>] = [:]
+        for object in objects {
+            let owners = object.owners.map(\.name)
+            names[object.key.namespace, default: []].formUnion(owners)
+            names["", default: []].formUnion(owners + [object.key.namespace, object.key.definitionName ?? ""])
+        }
+        return { [names] key in names[key.namespace]?.contains(key.name) == true }
     }
 
     /// In the order of writing.
     package var scope: [ObjectSummary] { self.families.joined().map { self.graph.objects[$0] } }
 
-    /// The objects that must be looked up in the running cluster for ``steps(given:)``.
-    package var keysToRead: [StorageKey] {
-        var seen: Set<StorageKey> = []
-        return self.families.joined().flatMap { index in
-            ([index] + self.graph.owners[index] + self.graph.containers[index]).map { self.graph.objects[$0].key }
-                + CurrentObjects.references(of: self.graph.objects[index])
-        }.filter { seen.insert($0).inserted }
+    /// What else must be read from the running cluster for ``steps(given:)``.
+    /// - Parameter current: Has the objects of ``scope``.
+    package func lookups(given current: CurrentObjects) -> [ObjectLookup] {
+        self.families.joined().flatMap { index -> [ObjectLookup] in
+            guard case .write(let write) = self.need(of: index, current, pending: []) else { return [] }
+            return self.checks.lookups(for: write)
+        }
     }
 
     /// In the order of writing.
     package func steps(given current: CurrentObjects) -> [Step] {
         var predicted = current
-        var undecided = Set(self.families.joined())
-        var steps: [Step] = []
+        var pending = Set(self.scope.map(\.key))
+        var steps: [Int: Step] = [:]
         for (family, members) in self.families.enumerated() {
             for index in members {
                 let object = self.graph.objects[index]
-                let decision = self.decide(index, predicted, undecided)
-                undecided.remove(index)
+                defer { pending.remove(object.key) }
                 // A possible dependent that has outlived the deletion is unrelated, and its users may delete it at any time.
                 if !self.known.contains(index), current.objects[object.key]?.createRevision == object.createRevision {
                     continue
                 }
-                if case .write = decision { predicted.objects[object.key] = object }
-                steps.append(Step(object: object, decision: decision, family: family))
+                var step = Step(object: object, decision: .exists, family: family)
+                step.retainsVolume = Self.mustRetain(object.key, in: current)
+                switch self.need(of: index, predicted, pending: pending) {
+                case .nothing(let decision): step.decision = decision
+                case .write(let write): self.decide(&step, write, &predicted)
+                }
+                steps[index] = step
             }
         }
-        return steps
+        for (volume, claim) in self.claims where steps[volume]?.expectedRevision != nil {
+            guard steps[claim]?.decision != .exists, steps[claim]?.expectedRevision == nil else { continue }
+            steps[volume]?.decision = .skip(reason: "its claim does not come back")
+        }
+        return self.families.joined().compactMap { steps[$0] }
     }
 
-    /// - Parameter state: The cluster after the writes that were decided so far.
-    private func decide(_ index: Int, _ state: CurrentObjects, _ undecided: Set<Int>) -> Decision {
-        let object = self.graph.objects[index]
+    /// A volume keeps its policy only if it still exists, and is not about to be reclaimed.
+    private static func mustRetain(_ key: StorageKey, in current: CurrentObjects) -> Bool {
+        key.resource == .volumes && current.objects[key].map(current.wouldReclaim) != false
+    }
+
+    /// Applies the checks, and adds a write that passes them to the predicted state.
+    private func decide(_ step: inout Step, _ proposed: ProposedWrite, _ state: inout CurrentObjects) {
+        var write = proposed
+        write.object.metadata?.isTerminating = false
+        if step.retainsVolume, case .volume(var volume)? = write.object.details {
+            volume.isDeletedOnRelease = false
+            write.object.details = .volume(volume)
+        }
+        if let reason = self.checks.conflict(write, in: state) {
+            step.decision = .blocked(reason: reason)
+        } else {
+            step.decision = .write(expectedRevision: state.objects[step.object.key]?.modRevision ?? 0)
+            state.assume(write.object)
+        }
+    }
+
+    /// - Parameters:
+    ///   - state: The cluster after the writes that were decided so far.
+    ///   - pending: The objects of the scope that are not decided yet.
+    private func need(of index: Int, _ state: CurrentObjects, pending: Set<StorageKey>) -> Need {
+        let objects = self.graph.objects
+        let object = objects[index]
         let existing = state.objects[object.key]
+        if let decision = self.exclusion(of: index, state) ?? existing.flatMap({ self.decision(index, exists: $0, state) }) {
+            return .nothing(decision)
+        }
+        var write = ProposedWrite(existing == nil ? .create : .cancelDeletion, existing ?? object)
+        write.pending = pending
+        // Only objects that own each other have a parent that is still pending.
+        write.containers = self.graph.containers[index].map { objects[$0].key }.filter { !pending.contains($0) }
+        let uids = Set(write.object.owners.map(\.uid))
+        let owners = self.graph.owners[index].map { objects[$0] }.filter { $0.metadata.map { uids.contains($0.uid) } ?? true }
+        // An owner that was added during the deletion is not in the earlier state.
+        if uids.isSubset(of: object.owners.map(\.uid)), !owners.contains(where: { pending.contains($0.key) }) {
+            write.owners = owners
+        }
+        return .write(write)
+    }
+
+    /// Why an object of the scope is left out.
+    private func exclusion(of index: Int, _ state: CurrentObjects) -> Decision? {
+        let object = self.graph.objects[index]
+        // A volume that is deleted while it is bound stays, terminating, for as long as its claim does.
+        if let claim = self.claims[index].map({ self.graph.objects[$0] }) {
+            let isReclaimed = object.isDeletedOnRelease && state.objects[object.key] == nil && !state.contains(claim)
+            return isReclaimed ? .skip(reason: "its reclaim policy was not Retain, so its data is probably gone") : nil
+        }
         if object.isTerminating {
             let reason = "it was already being deleted at that point"
-            return index == self.root ? .blocked(reason: reason) : .skip(reason: reason)
+            return self.requested.contains(index) ? .blocked(reason: reason) : .skip(reason: reason)
         }
-        if index != self.root, object.expires { return .skip(reason: "it was set to expire") }
-        if index != self.root, object.isLeftToController { return .skip(reason: "its controller keeps or replaces it") }
-        if let existing {
-            guard state.contains(object) else {
-                return object.isReplaceable
-                    ? .skip(reason: "its controller has replaced it")
-                    : .blocked(reason: "its name was re-created, and the new object is left as it is")
-            }
-            if object.isUnreadablyChanged(in: existing) {
-                return .blocked(
-                    reason:
-                        "it still exists, but has changed and is encrypted. If kubectl shows it as Terminating, use `objects revert`"
-                )
-            }
-            // A deletion that is under way can finalize a namespace just after it was written. Without its finalizer, the next
-            // deletion would leave the contents behind.
-            let isFinalized = existing.details == .namespace(hasFinalizers: false) && existing.details != object.details
-            guard existing.isTerminating || isFinalized else { return .exists }
-        }
-        if let reason = self.missingParent(of: index, state, undecided) ?? state.conflict(with: object) {
-            return .blocked(reason: reason)
-        }
-        return .write(expectedRevision: existing?.modRevision ?? 0)
+        if self.requested.contains(index) { return nil }
+        if object.expires { return .skip(reason: "it was set to expire") }
+        return object.isLeftToController ? .skip(reason: "its controller keeps or replaces it") : nil
     }
 
-    /// Why Kubernetes would delete the object again.
-    private func missingParent(of index: Int, _ state: CurrentObjects, _ undecided: Set<Int>) -> String? {
-        let objects = self.graph.objects
-        // Only objects that own each other have an undecided parent.
-        for container in self.graph.containers[index] where !undecided.contains(container) {
-            let key = objects[container].key
-            if state.objects[key]?.isTerminating != false { return "\(key.argument) is deleted: undelete that instead" }
+    /// What is done with an object whose key exists; nil if its deletion is to be cancelled.
+    private func decision(_ index: Int, exists existing: ObjectSummary, _ state: CurrentObjects) -> Decision? {
+        let object = self.graph.objects[index]
+        guard self.cancelsDeletions else { return .exists }
+        guard state.contains(object) else {
+            if object.isReplaceable { return .skip(reason: "its controller has replaced it") }
+            let reason = "its name was re-created, and the new object is left as it is"
+            return self.claims[index] == nil ? .blocked(reason: reason) : .skip(reason: reason)
         }
-        let hasOwner = self.graph.owners[index].contains { owner in
-            undecided.contains(owner)
-                || state.contains(objects[owner]) && state.objects[objects[owner].key]?.isTerminating == false
+        if object.isUnreadablyChanged(in: existing) {
+            return .blocked(
+                reason: "it still exists, but has changed and is encrypted. If kubectl shows it as Terminating, use "
+                    + "`objects revert`, which also undoes later edits")
         }
-        guard !hasOwner, let owner = objects[index].owners.first else { return nil }
-        let cause = self.graph.owners[index].isEmpty ? "was deleted before it: undelete that instead" : "is gone or re-created"
-        return "its owner \(owner.kind.lowercased())/\(owner.name) \(cause)"
+        // A deletion that is under way can finalize a namespace just after it was written. Without its finalizer, the next
+        // deletion would leave the contents behind.
+        let isFinalized = existing.details == .namespace(hasFinalizers: false) && existing.details != object.details
+        return existing.isTerminating || isFinalized ? nil : .exists
     }
 }

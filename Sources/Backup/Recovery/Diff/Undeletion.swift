@@ -44,6 +44,8 @@ public struct Undeletion: Sendable {
 
     /// What comes back, by key.
     public private(set) var missing: [Key] = []
+    /// Missing keys that must not be written, with the reason for each.
+    package private(set) var heldBack: [(key: Key, reason: String)] = []
     /// Stay away, because their lease has ended.
     public private(set) var ended: [Key] = []
     /// Stay away, because a later revision deleted them than was asked for.
@@ -61,6 +63,8 @@ public struct Undeletion: Sendable {
     public let reasons: [String]
     /// The revision at which the cluster was looked at.
     public let seenRevision: Int64
+    /// All keys at the point in time, also those outside the range.
+    package let earlierState: PastState
     private let question: Question
     /// The cluster knows no deletions up to here.
     private let compactRevision: Int64
@@ -97,7 +101,7 @@ public struct Undeletion: Sendable {
             reasons = ["\(KeyText.printable(key)) was last deleted by revision \(deleted)"]
         }
         guard let old = try now.earlier(revision) else { return nil }
-        return try Undeletion(question, from: old, to: now, reasons, progress: progress)
+        return try Undeletion(question, from: old, to: now, reasons, disk: disk, progress: progress)
     }
 
     /// Restores the moment in a directory from backups and logs, and compares the cluster with it.
@@ -124,14 +128,15 @@ public struct Undeletion: Sendable {
         let reasons =
             [report.meaning].compactMap(\.self) + (report.time?.sentences ?? [])
             + report.parts.map { "\($0.file): \($0.what)" } + report.omitted
-        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
+        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, disk: disk, progress: progress)
     }
 
     /// - Parameter survivors: Keys that are known to have existed at ``Question/deletedUntil``.
     private init(
         _ question: Question, from old: OpenedPoint, to now: OpenedPoint, _ reasons: [String], survivors: Set<[UInt8]> = [],
-        progress: ProgressReport?
+        disk: any Disk, progress: ProgressReport?
     ) throws(RecoveryError) {
+        self.earlierState = PastState(file: old.file, revision: old.revision, disk: disk)
         let compacted = try now.compactRevision()
         self.question = question
         self.compactRevision = compacted
@@ -173,6 +178,13 @@ public struct Undeletion: Sendable {
         }
     }
 
+    /// Moves keys from ``missing`` to ``heldBack``.
+    /// - Parameter reasons: By key.
+    package mutating func holdBack(_ reasons: [[UInt8]: String]) {
+        self.heldBack += self.missing.compactMap { key in reasons[key.key].map { (key: key, reason: $0) } }
+        self.missing.removeAll { reasons[$0.key] != nil }
+    }
+
     // MARK: Approval
 
     /// Names what would be written, for an approval: `MOMENT-SEEN-QUESTION-WRITES`, the last two as hashes.
@@ -194,7 +206,9 @@ public struct Undeletion: Sendable {
     private var questionHash: String {
         let keys = self.question.keys
         let flags = "\(self.question.takesEndedLeases) \(self.question.deletedUntil ?? 0) \(keys.end == nil)"
-        return Self.hash([keys.start, keys.end ?? [], Array(flags.utf8), Array(self.question.source.utf8)])
+        let parts = [keys.start, keys.end ?? [], Array(flags.utf8), Array(self.question.source.utf8)]
+        // An approval does not cover a key that its preview held back.
+        return Self.hash(parts + self.heldBack.map(\.key.key))
     }
 
     private var writesHash: String {

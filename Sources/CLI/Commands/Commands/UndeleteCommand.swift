@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Domain
+internal import KubernetesStorage
 internal import NIOHTTP1
 internal import Platform
 internal import Rendering
@@ -29,11 +30,20 @@ struct UndeleteOptions: ParsableArguments {
     )
     var list: String?
 
+    @Flag(name: .long, help: "With --prefix: the same as --skip-check encryption.")
+    var allowUnusedKey = false
+
+    @OptionGroup var checks: ObjectCheckOptions
+
+    var skippedChecks: [String] { self.checks.skipCheck + (self.allowUnusedKey ? [ObjectCheck.encryptionName] : []) }
     var isGiven: Bool { self.prefix != nil }
 
     func validate() throws {
         guard self.isGiven || (self.deletedUntil == nil && !self.endedLeases && self.list == nil) else {
             throw ValidationError("--deleted-until, --ended-leases and --list require --prefix.")
+        }
+        guard self.isGiven || self.skippedChecks.isEmpty else {
+            throw ValidationError("--skip-check and --allow-unused-key require --prefix.")
         }
         if let deletedUntil, deletedUntil < 1 { throw ValidationError("--deleted-until must be at least 1.") }
     }
@@ -54,6 +64,7 @@ struct UndeleteCommand {
             prefix: self.options.prefix ?? "", target: self.moment.target, from: self.from.map(RestoreSource.uri))
         order.takesEndedLeases = self.options.endedLeases
         order.deletedUntil = self.options.deletedUntil
+        order.skippedChecks = self.options.skippedChecks
         order.isApproved = self.isApproved
         order.list = self.options.list
         return order
@@ -64,6 +75,7 @@ struct UndeleteCommand {
         var findings: UndeleteFindings?
         var result: UndeleteResult?
         var failure: UndeleteFailure?
+        var heldBack = 0
         if self.isApproved, self.options.list == nil, let moment = self.moment.toTime, let ago = moment.ago {
             context.note("\(Human.age(ago.duration)) ago is \(moment.time.rfc3339).\n")
         }
@@ -73,6 +85,7 @@ struct UndeleteCommand {
             if let note = news.note { progress.show("Waiting", note) }
             if let found = news.findings {
                 findings = found
+                heldBack = keys.count { $0.fate == .failed }
                 context.print(UndeleteView.list(keys, found, in: self.order, style: context.terminal.style))
                 keys = []
             }
@@ -83,7 +96,10 @@ struct UndeleteCommand {
             let hint = findings.map { "\nTo write the keys of this list:  \(self.approval(of: $0.list))" } ?? ""
             throw CommandError(failure.isRefusal ? .unsafe : .failed, failure.message + (failure.isRefusal ? hint : ""))
         }
-        if findings?.list.isEmpty == true { return }
+        if findings?.list.isEmpty == true {
+            guard heldBack > 0 else { return }
+            throw CommandError(.failed, "\(Human.count(heldBack, "key")) held back for the reasons above; nothing was written")
+        }
         guard let findings, !self.isApproved else {
             let advice =
                 self.isApproved ? "run the same command to restore the keys that are still missing" : "nothing was written"
@@ -97,7 +113,7 @@ struct UndeleteCommand {
     ) throws(CommandError) {
         context.print(UndeleteView.report(result, keys, style: context.terminal.style))
         guard result.failed + result.untried > 0 else { return }
-        let reason = result.stopped.map { ": \($0)" } ?? ""
+        let reason = result.stopped.map { ": \($0)" } ?? ", for the reasons above"
         throw CommandError(
             .failed,
             "\(Human.count(Int(result.failed + result.untried), "key")) not written\(reason)\nThe keys that were "
@@ -113,6 +129,7 @@ struct UndeleteCommand {
         if let key = self.moment.beforeDelete { words += ["--before-delete", key] }
         if let until = self.options.deletedUntil { words += ["--deleted-until", String(until)] }
         if self.options.endedLeases { words.append("--ended-leases") }
+        words += self.options.skippedChecks.flatMap { ["--skip-check", $0] }
         return (words + self.server.words + ["--approve", "--list", list]).map(Self.quoted).joined(separator: " ")
     }
 

@@ -154,15 +154,17 @@ struct ObjectsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Bring back an object with its dependents, a namespace with its contents, or a CRD with its resources.",
             discussion: """
-                Writes the objects into the running cluster as they were just before the deletion began, also if it is still \
-                in progress. UIDs, status and volume bindings are kept. Other objects are not changed. An interrupted run can \
-                be repeated.
+                Writes the objects into the running cluster as they were just before the deletion began. UIDs, status and \
+                volume bindings are kept, and a claim comes back together with its volume. An object that is still terminating \
+                keeps its later edits. Other objects are not changed. An interrupted run can be repeated.
 
-                The writes go straight to etcd, so they bypass admission and audit.
+                The writes go straight to etcd, so they bypass admission and audit. An object that conflicts with the cluster \
+                is held back, and the preview names the check.
 
                 Examples:
                   quorate objects undelete namespace/shop
                   quorate objects undelete crd/zones.example.com --since 7d
+                  quorate objects undelete apiservice/v1beta1.metrics.k8s.io --skip-check backend
                   quorate objects undelete sts/db -n shop --cluster control-plane --approve
                 """)
 
@@ -170,12 +172,14 @@ struct ObjectsCommand: ParsableCommand {
         @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
         @Flag(name: .long, help: "Also restore the missing encrypted objects that may be dependents.") var withEncrypted = false
         @OptionGroup var write: ObjectWriteOptions
+        @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
 
         var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.undelete, object: self.object)
             self.write.apply(to: &request)
+            request.skippedChecks = self.checks.skipCheck
             if request.target == nil { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
             request.includesEncrypted = self.withEncrypted
             return request
@@ -196,12 +200,14 @@ struct ObjectsCommand: ParsableCommand {
         @Argument(help: ObjectsCommand.objectHelp) var object: [String]
         @Flag(name: .long, help: "Show the data of a Secret in the preview.") var showSecrets = false
         @OptionGroup var write: ObjectWriteOptions
+        @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
 
         var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.revert, object: self.object)
             self.write.apply(to: &request)
+            request.skippedChecks = self.checks.skipCheck
             request.showsSecrets = self.showSecrets
             return request
         }

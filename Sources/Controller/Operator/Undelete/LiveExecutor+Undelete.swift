@@ -3,6 +3,8 @@ internal import ClusterState
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
+internal import KubernetesStorage
+internal import ObjectRecovery
 internal import Planning
 internal import Platform
 internal import Recovery
@@ -56,15 +58,20 @@ private struct UndeleteWork: Sendable {
         let scratch = try await self.sources.makeScratch()
         defer { scratch.remove() }
         let members = try await self.sources.members()
-        let found = try await self.find(members, scratch)
-        self.report(found)
+        let candidates = try await self.find(members, scratch)
+        let checks = ObjectChecks(skipping: self.order.skippedChecks)
+        var objects = try await blocking { try PrefixRestoreChecks(candidates, checks: checks) }
+        try await objects.check(against: self.executor.connect(members.endpoints))
+        var found = candidates
+        found.holdBack(objects.conflicts)
+        self.report(found, warnings: objects.warnings)
         guard self.order.isApproved, !found.missing.isEmpty else { return }
         if let list = self.order.list, !found.isPart(of: list) {
             throw RecoveryError(
                 .refused, "", "nothing was written: the list now has keys that were not in the approved one, \(list)")
         }
         try self.sources.checkQuota(for: found.missing.map { $0.size + $0.key.count }, members)
-        try await self.write(found, to: members.endpoints)
+        try await self.write(found, objects, to: members.endpoints)
     }
 
     // MARK: Looking
@@ -114,7 +121,7 @@ private struct UndeleteWork: Sendable {
 
     // MARK: Telling
 
-    private func report(_ found: Undeletion) {
+    private func report(_ found: Undeletion, warnings: [String]) {
         let lists: [(UndeleteKey.Fate, [Undeletion.Key])] = [
             (.comesBack, found.missing), (.leaseEnded, found.ended), (.deletedLater, found.deletedLater),
             (.writtenAgain, found.writtenAgain),
@@ -124,9 +131,13 @@ private struct UndeleteWork: Sendable {
                 self.tell(keys[start..<min(start + Self.page, keys.count)].map { .key(UndeleteKey($0, fate)) })
             }
         }
+        for start in stride(from: 0, to: found.heldBack.count, by: Self.page) {
+            self.tell(found.heldBack[start...].prefix(Self.page).map { .key(UndeleteKey($0.key, .failed, reason: $0.reason)) })
+        }
         var findings = UndeleteFindings(
             revision: found.revision, seenRevision: found.seenRevision, list: found.missing.isEmpty ? "" : found.list)
         findings.reasons = found.reasons
+        findings.warnings = warnings
         findings.changed = Int64(found.changed)
         findings.new = Int64(found.new)
         findings.deletedBefore = Int64(found.deletedBefore.count)
@@ -136,17 +147,20 @@ private struct UndeleteWork: Sendable {
 
     // MARK: Writing
 
-    private func write(_ found: Undeletion, to endpoints: [String]) async throws {
+    private func write(_ found: Undeletion, _ objects: PrefixRestoreChecks, to endpoints: [String]) async throws {
         let writer = UndeleteWriter(client: self.executor.connect(endpoints), clock: self.executor.clock)
         let families = try await blocking { try found.families() }
         let keys = Array(families.joined())
         let numbers = families.enumerated().flatMap { Array(repeating: $0, count: $1.count) }
         var result = UndeleteResult()
+        result.failed = Int64(found.heldBack.count)
         for batch in UndeleteWriter.batches(keys.map { ($0.key.count, $0.size) }, families: numbers) {
             try Task.checkCancellation()
             let part = keys[batch]
             let values = try await blocking { try found.values(of: part) }
-            let items = zip(part, values).map { UndeleteWriter.Item(key: $0.key, value: $1, lease: $0.lease) }
+            let items = try zip(part, values).map { key, value in
+                UndeleteWriter.Item(key: key.key, value: try objects.value(of: key.key, earlier: value), lease: key.lease)
+            }
             do throws(EtcdError) {
                 let outcomes = try await writer.write(items)
                 self.tell(zip(part, outcomes).compactMap { Self.count($0, $1, &result) })
@@ -173,18 +187,17 @@ private struct UndeleteWork: Sendable {
             return .key(UndeleteKey(key, .changedMeanwhile))
         case .failed(let reason):
             result.failed += 1
-            var told = UndeleteKey(key, .failed)
-            told.reason = reason
-            return .key(told)
+            return .key(UndeleteKey(key, .failed, reason: reason))
         }
     }
 }
 
 extension UndeleteKey {
-    fileprivate init(_ key: Undeletion.Key, _ fate: Fate) {
+    fileprivate init(_ key: Undeletion.Key, _ fate: Fate, reason: String? = nil) {
         self.init(
             key: KeyText.printable(key.key), fate: fate, size: Int64(key.size), revision: key.revision, deletedAt: key.deletedAt
         )
         self.hadEndedLease = key.hadEndedLease
+        self.reason = reason
     }
 }

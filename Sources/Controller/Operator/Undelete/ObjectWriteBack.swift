@@ -34,22 +34,21 @@ struct ObjectWriteBack: Sendable {
     }
 
     func run() async throws {
+        if self.request.verb == .revert { return try await self.revert(self.past.objects[0]) }
         guard
             let planner = UndeletePlanner(
-                root: self.past.root, among: self.past.objects, includesEncrypted: self.request.includesEncrypted)
+                root: self.past.root, among: self.past.objects, includesEncrypted: self.request.includesEncrypted,
+                checks: self.request.checks)
         else { preconditionFailure("PastObjects has its root") }
         var current = CurrentObjects()
-        let warnings = try await self.checkEncryptionKeys(of: planner.scope, &current)
         try await self.refresh(&current, planner)
-        if self.request.verb == .revert { return try await self.revert(planner.scope[0], current, warnings) }
-
         let steps = planner.steps(given: current)
         // A plan promises which objects exist afterwards. That holds while a deletion proceeds, and after an interrupted run.
         let promised = steps.filter { !$0.isBlocked }.map(\.object)
         var plan = self.makePlan(identifiedBy: promised.map { $0.key.bytes + " \($0.modRevision)".utf8 })
         plan.objects = steps.map(ObjectPlan.Item.init)
         let writes = steps.filter { $0.expectedRevision != nil }.map(\.object)
-        plan.warnings = warnings + writes.compactMap(current.risk) + ObjectSummary.warnings(onUndeleting: writes)
+        plan.warnings = current.warnings(onUndeleting: steps)
         plan.warnings += current.advice(onUndeleting: planner.scope, root: self.past.root, at: plan.revision)
         let candidates = planner.possibleDependents.map(\.key)
         let existing = try await self.live.read(candidates, known: [:])
@@ -81,33 +80,26 @@ struct ObjectWriteBack: Sendable {
         return true
     }
 
-    /// - Returns: Warnings about the keys that could not be checked.
-    private func checkEncryptionKeys(of objects: [ObjectSummary], _ current: inout CurrentObjects) async throws -> [String] {
-        guard !self.request.allowsUnusedKey else { return [] }
-        var warnings: [String] = []
-        for (resource, encrypted) in Dictionary(grouping: objects.filter { $0.encryptionKey != nil }, by: \.key.resource) {
-            let keys = Set(encrypted.compactMap(\.encryptionKey))
-            current.unusedEncryptionKeys[resource] = try await self.live.unused(keys, beside: encrypted[0].key)
-            guard current.unusedEncryptionKeys[resource] == nil else { continue }
-            let names = keys.sorted().joined(separator: ", ")
-            warnings.append("Check that kube-apiserver still has the key \(names), or it cannot list \(resource) afterwards.")
-        }
-        return warnings.sorted()
-    }
-
     private func refresh(_ current: inout CurrentObjects, _ planner: UndeletePlanner) async throws {
-        let known = current.objects
-        current.objects = try await self.writer.retrying { () async throws(EtcdError) in
-            try await self.live.read(planner.keysToRead, known: known)
-        }
-        let writesService = planner.steps(given: current).contains {
-            $0.object.key.resource == .services && ($0.expectedRevision != nil || self.request.verb == .revert)
-        }
-        if writesService { try await self.readServices(&current) }
+        current = try await self.read(planner.scope.map(\.key), after: current, lookups: planner.lookups)
     }
 
-    private func readServices(_ current: inout CurrentObjects) async throws {
-        current.setServices(try await self.writer.retrying { () async throws(EtcdError) in try await self.live.services() })
+    private func read(
+        _ keys: [StorageKey], after previous: CurrentObjects, lookups: (CurrentObjects) -> [ObjectLookup]
+    ) async throws(EtcdError) -> CurrentObjects {
+        try await self.writer.retrying { () async throws(EtcdError) in
+            try await self.live.refreshed(previous, keys: keys, lookups: lookups)
+        }
+    }
+
+    /// Checks the written objects again, because another client can take an address or delete a volume at any time.
+    private func conflicts(ofWritten keys: [StorageKey], _ previous: CurrentObjects) async throws -> [StorageKey: String] {
+        let checks = self.request.checks
+        func writes(_ current: CurrentObjects) -> [(StorageKey, ProposedWrite)] {
+            keys.compactMap { key in current.objects[key].map { (key, ProposedWrite(completed: $0)) } }
+        }
+        let current = try await self.read(keys, after: previous) { writes($0).flatMap { checks.lookups(for: $0.1) } }
+        return Dictionary(uniqueKeysWithValues: writes(current)).compactMapValues { checks.conflict($0, in: current) }
     }
 
     // MARK: Undeleting
@@ -121,6 +113,7 @@ struct ObjectWriteBack: Sendable {
         var (steps, current) = (approved.filter { expected.contains($0.object.key) }, initial)
         var attempts: [StorageKey: Int] = [:]
         var failures: [StorageKey: String] = [:]
+        var edited: [StorageKey: [UInt8]] = [:]
         var (rounds, quietSeconds) = (0, 0)
         while true {
             let due = steps.filter { step in
@@ -129,7 +122,7 @@ struct ObjectWriteBack: Sendable {
                     && failures[step.object.key] == nil
             }
             if !due.isEmpty, rounds < Self.maxRounds {
-                let outcomes = try await self.write(due)
+                let outcomes = try await self.write(due, edited: &edited)
                 for (key, outcome) in outcomes {
                     if outcome == .back { attempts[key, default: 0] += 1 }
                     if case .failed(let reason) = outcome { failures[key] = reason }
@@ -151,19 +144,20 @@ struct ObjectWriteBack: Sendable {
             try await self.refresh(&current, planner)
             steps = planner.steps(given: current).filter { expected.contains($0.object.key) }
         }
-        if steps.contains(where: { $0.object.key.resource == .services }) { try await self.readServices(&current) }
-        return Self.result(approved.filter(\.isBlocked) + steps, current, attempts: attempts, failures: failures)
+        let conflicts = try await self.conflicts(ofWritten: Array(attempts.keys), current)
+        return Self.result(approved.filter(\.isBlocked) + steps, conflicts, attempts: attempts, failures: failures)
     }
 
     private static func result(
-        _ steps: [UndeletePlanner.Step], _ current: CurrentObjects, attempts: [StorageKey: Int], failures: [StorageKey: String]
+        _ steps: [UndeletePlanner.Step], _ conflicts: [StorageKey: String], attempts: [StorageKey: Int],
+        failures: [StorageKey: String]
     ) -> ObjectResult {
         var result = ObjectResult()
         for step in steps {
             let key = step.object.key
             switch step.decision {
             case .exists:
-                if attempts[key] != nil, let reason = current.conflict(with: step.object) {
+                if let reason = conflicts[key] {
                     result.lost.append(.init(key, .blocked, reason: "it was written, but \(reason)"))
                     continue
                 }
@@ -178,21 +172,35 @@ struct ObjectWriteBack: Sendable {
     }
 
     /// Stops at the first object that is not written, because the rest was planned on the assumption that it exists.
-    private func write(_ steps: [UndeletePlanner.Step]) async throws -> [(StorageKey, UndeleteWriter.Outcome)] {
+    /// - Parameter edited: The last version of each object whose deletion was cancelled, in case it is deleted after all.
+    private func write(
+        _ steps: [UndeletePlanner.Step], edited: inout [StorageKey: [UInt8]]
+    ) async throws -> [(StorageKey, UndeleteWriter.Outcome)] {
         var outcomes: [(StorageKey, UndeleteWriter.Outcome)] = []
         let sizes = steps.map { (key: $0.object.key.bytes.count, value: $0.object.size) }
         for batch in UndeleteWriter.batches(sizes, families: steps.map(\.family)) {
             try Task.checkCancellation()
             let keys = steps[batch].map(\.object.key)
             let values = try await blocking { try self.past.values(of: keys) }
-            let items = zip(values, steps[batch]).map {
-                UndeleteWriter.Item(key: $0.key, value: $0.value, expectedRevision: $1.expectedRevision ?? 0)
+            var items: [UndeleteWriter.Item] = []
+            for (earlier, step) in zip(values, steps[batch]) {
+                let (key, revision) = (step.object.key, step.expectedRevision ?? 0)
+                // A version that is newer than the checked one fails the guard.
+                if revision != 0, let now = try await self.currentValue(of: key), now.modRevision == revision {
+                    edited[key] = now.value
+                }
+                let value = try step.checkedValue(earlier: earlier.value, current: edited[key])
+                items.append(UndeleteWriter.Item(key: earlier.key, value: value, expectedRevision: revision))
             }
             outcomes += zip(keys, try await self.writer.write(items, stopsAtFailure: true))
             if outcomes.last?.1 != .back { break }
             self.emit(.progress(phase: "Writing", done: Int64(batch.upperBound), total: Int64(steps.count)))
         }
         return outcomes
+    }
+
+    private func currentValue(of key: StorageKey) async throws(EtcdError) -> KeyValue? {
+        try await self.writer.retrying { () async throws(EtcdError) in try await self.live.value(of: key) }
     }
 
     private func pause(after seconds: Int) async throws {
@@ -203,18 +211,20 @@ struct ObjectWriteBack: Sendable {
 
     // MARK: Reverting
 
-    private func revert(_ object: ObjectSummary, _ current: CurrentObjects, _ warnings: [String]) async throws {
+    private func revert(_ object: ObjectSummary) async throws {
         let old = try await blocking { try self.past.values(of: [object.key])[0] }
         let now = try await self.live.value(of: object.key)
         let revert = ObjectRevert(to: old.value, from: now?.value)
         var plan = self.makePlan(identifiedBy: [old.key, old.value, revert.identity])
-        let obstacle = revert.obstacle ?? current.conflict(with: object)
+        let (write, checks) = (revert.write(of: object), self.request.checks)
+        let current = try await self.read([object.key], after: CurrentObjects()) { _ in checks.lookups(for: write) }
+        let obstacle = revert.obstacle ?? checks.conflict(write, in: current)
         plan.objects = [
             .init(object.key, obstacle != nil ? .blocked : revert.isNeeded ? .revert : .unchanged, reason: obstacle)
         ]
         if plan.writeCount > 0 {
             plan.differences = revert.differences(showsSecrets: self.request.showsSecrets)
-            plan.warnings = warnings + revert.warnings
+            plan.warnings = current.uncheckedRisks(of: [object]) + revert.warnings
         }
         guard try self.isApproved(plan, plan.writeCount > 0 ? [object] : []), let now else { return }
         if plan.writeCount > 0 {
@@ -226,7 +236,7 @@ struct ObjectWriteBack: Sendable {
             }
         }
         for second in 0..<self.request.settleSeconds { try await self.pause(after: second) }
-        let final = try await self.writer.retrying { () async throws(EtcdError) in try await self.live.value(of: object.key) }
+        let final = try await self.currentValue(of: object.key)
         var result = ObjectResult()
         if let reason = revert.loss(in: final?.value) { result.lost = [.init(object.key, .blocked, reason: reason)] }
         result.present = 1 - result.lost.count
@@ -237,11 +247,6 @@ struct ObjectWriteBack: Sendable {
 extension UndeletePlanner.Step {
     fileprivate var isBlocked: Bool {
         if case .blocked = self.decision { true } else { false }
-    }
-
-    /// Nil unless the object is to be written.
-    fileprivate var expectedRevision: Int64? {
-        if case .write(let revision) = self.decision { revision } else { nil }
     }
 }
 

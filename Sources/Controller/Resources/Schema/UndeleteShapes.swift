@@ -12,6 +12,9 @@ extension UndeleteRequest: Fielded, Documented {
         list.field(
             "deletedUntil", &self.deletedUntil, .integer(1...Int64.max),
             "Keys that were deleted after this revision are not restored.")
+        list.field(
+            "skippedChecks", &self.skippedChecks, .list(of: .text), "Checks of Kubernetes objects that are not applied.",
+            isOmitted: self.skippedChecks.isEmpty)
         list.field("approved", &self.isApproved, .bool, "Whether to write.")
         list.field("list", &self.list, .text, "The list that was approved.")
     }
@@ -76,6 +79,7 @@ extension UndeleteFindings: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("revision", &self.revision, .integer, "")
         list.field("reasons", &self.reasons, .list(of: .text), "")
+        list.field("warnings", &self.warnings, .list(of: .text), "", isOmitted: self.warnings.isEmpty)
         list.field("seenRevision", &self.seenRevision, .integer, "")
         list.field("list", &self.list, .text, "", .required)
         list.field("changed", &self.changed, .integer, "")

@@ -40,18 +40,21 @@ final class ObjectCluster {
 
     static func key(_ path: String) -> [UInt8] { Array("/registry/\(path)".utf8) }
 
-    /// - Parameter body: Further members of the object, as YAML in flow style.
+    /// - Parameters:
+    ///   - body: Further members of the object, as YAML in flow style. A `metadata` in it is added to the generated one.
     func put(
-        _ path: String, owners: [String] = [], uid: String? = nil, terminating: Bool = false, _ body: String = ""
+        _ path: String, owners: [String] = [], uid: String? = nil, terminating: Bool = false, version: String = "v1",
+        _ body: String = ""
     ) async throws {
         func identity(_ path: String, uid: String) throws -> Mapping {
             let key = try #require(StorageKey(Self.key(path)))
             return ["kind": .string(key.resource.kind ?? "Zone"), "name": .string(key.name), "uid": .string(uid)]
         }
         var metadata = try identity(path, uid: uid ?? path)
-        var object = try #require(Node.read(yaml: Array("{apiVersion: v1, \(body)}".utf8)).first?.root?.mapping)
+        var object = try #require(Node.read(yaml: Array("{apiVersion: \(version), \(body)}".utf8)).first?.root?.mapping)
         object["kind"] = metadata["kind"].take()
         metadata["ownerReferences"] = .sequence(try owners.map { .mapping(try identity($0, uid: $0)) })
+        for entry in object["metadata"]?.mapping?.entries ?? [] { metadata[entry.key] = entry.value }
         if terminating { metadata["deletionTimestamp"] = "2026-01-01T00:00:00Z" }
         object["metadata"] = .mapping(metadata)
         try await self.put(path, value: Node.mapping(object).json())
@@ -76,6 +79,32 @@ final class ObjectCluster {
     func contents() async throws -> [String: [UInt8]] {
         let all = try await self.store.range(RangeRequest(key: [0], rangeEnd: [0])).kvs
         return Dictionary(uniqueKeysWithValues: all.map { (String(decoding: $0.key.dropFirst(10), as: UTF8.self), $0.value) })
+    }
+
+    func object(_ path: String) async throws -> Node {
+        let value = try await self.contents()[path]
+        return try DecodedObject(try #require(value), revision: nil).node
+    }
+
+    /// Plans a restore of all missing keys.
+    /// - Returns: The reasons why keys are held back and the values of the others, by path.
+    func restoreByPrefix(
+        to revision: Int64, skipping skipped: [String] = []
+    ) async throws -> (heldBack: [String: String], values: [String: [UInt8]]) {
+        func path(_ key: [UInt8]) -> String { String(decoding: key.dropFirst(10), as: UTF8.self) }
+        let now = try Restore.materialize(RestoreRequest(from: [Self.source], to: "/now"), disk: self.disk)
+        let question = Undeletion.Question(KeyRange(prefix: []), at: .revision(revision))
+        var found = try #require(try Undeletion.fromHistory(question, of: now.file.path, disk: self.disk))
+        var checks = try PrefixRestoreChecks(found, checks: ObjectChecks(skipping: skipped))
+        try await checks.check(against: self.store)
+        let unchecked = found
+        found.holdBack(checks.conflicts)
+        #expect(unchecked.isPart(of: found.list) == found.heldBack.isEmpty, "an approval must not cover what was held back")
+        let values = try zip(found.missing, found.values(of: found.missing)).map { key, value in
+            (path(key.key), try checks.value(of: key.key, earlier: value))
+        }
+        let reasons = found.heldBack.map { (path($0.key.key), $0.reason) }
+        return (Dictionary(uniqueKeysWithValues: reasons), Dictionary(uniqueKeysWithValues: values))
     }
 
     func reader(_ request: ObjectRequest) throws -> ObjectHistoryReader {
@@ -107,7 +136,7 @@ final class ObjectCluster {
         return (try #require(plan), result)
     }
 
-    private func put(_ path: String, value: [UInt8]) async throws {
+    func put(_ path: String, value: [UInt8]) async throws {
         let request = PutRequest(key: Self.key(path), value: value)
         self.revision = try await self.store.put(request).header.revision
         var transaction = TxnRequest()

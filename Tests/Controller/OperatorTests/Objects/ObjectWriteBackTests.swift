@@ -30,6 +30,7 @@ struct ObjectWriteBackTests {
         try await ObjectCluster.run { cluster in
             var random = SeededRandom(seed: seed)
             var paths: [String] = []
+            var ownersByPath: [[String]] = []
             for path in ["namespaces/shop", "namespaces/other", "secrets/other/a", "secrets/shop/old"] {
                 try await cluster.put(path)
             }
@@ -37,6 +38,7 @@ struct ObjectWriteBackTests {
                 let resource = ["configmaps", "deployments", "example.com/zones", "serviceaccounts"][number % 4]
                 let owners = paths.shuffled(using: &random).prefix(Int.random(in: 0...2, using: &random))
                 paths.append("\(resource)/shop/\(number)")
+                ownersByPath.append(Array(owners))
                 try await cluster.put(paths[paths.count - 1], owners: Array(owners))
             }
             try await cluster.put("secrets/shop/going", terminating: true)
@@ -46,7 +48,7 @@ struct ObjectWriteBackTests {
             try await cluster.delete("secrets/shop/going", "secrets/other/a")
             let isFinished = seed % 2 == 0
             for path in paths.dropFirst(isFinished ? 0 : 20) { try await cluster.delete(path) }
-            if !isFinished { try await cluster.put(paths[19], terminating: true) }
+            if !isFinished { try await cluster.put(paths[19], owners: ownersByPath[19], terminating: true) }
             if seed % 3 == 0 { try cluster.compact() }
             if isFinished { try await cluster.delete("namespaces/shop") }
             try cluster.compact()

@@ -26,6 +26,9 @@ extension Story {
         let changed = try await put(settings, "ConfigMap", body: #","data":{"mode":"second"}"#)
         let began = try await put(namespace, "Namespace", metadata: #","deletionTimestamp":"2026-01-01T00:00:00Z""#)
         let deleted = try await connection.deleteRange(DeleteRangeRequest(key: Array(settings.utf8))).header.revision
+        let held = try await self.quorate(
+            "restore", Workspace.cluster, "--prefix", settings, "--to-revision", "\(changed)", "--approve", exitCode: 1)
+        try #require(held.contains("namespaces/store is terminating"), "\(held)")
         try await compact()
         try await self.quorate("snapshot", Workspace.cluster, "--wait")
         _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(namespace.utf8)))
