@@ -101,14 +101,21 @@ public final class KubernetesClient: Sendable {
     public func delete(
         _ kind: KubernetesKind, _ namespace: String?, _ name: String, uid: String
     ) async throws(KubernetesError) {
+        try await self.delete(kind, namespace, name, uid: uid, gracePeriodSeconds: nil)
+    }
+
+    /// - Parameter gracePeriodSeconds: Nil for the object's own.
+    package func delete(
+        _ kind: KubernetesKind, _ namespace: String?, _ name: String, uid: String, gracePeriodSeconds: Int?
+    ) async throws(KubernetesError) {
         guard !uid.isEmpty else {
             throw KubernetesError(
                 .invalid, "\(kind.kind) \(name) is not deleted without its uid, since another object may have its name")
         }
-        let options: Node = .mapping([
-            "apiVersion": "v1", "kind": "DeleteOptions", "preconditions": .mapping(["uid": .string(uid)]),
-        ])
-        let request = KubernetesRequest("DELETE", kind.path(namespace: namespace, name: name), body: options.json())
+        var options: Mapping = ["apiVersion": "v1", "kind": "DeleteOptions", "preconditions": .mapping(["uid": .string(uid)])]
+        options["gracePeriodSeconds"] = gracePeriodSeconds.map { .int($0) }
+        let body = Node.mapping(options).json()
+        let request = KubernetesRequest("DELETE", kind.path(namespace: namespace, name: name), body: body)
         let response = try await self.send(kind, request)
         if response.status == 404, Self.isMissing(name, response) { return }
         do throws(KubernetesError) {

@@ -59,6 +59,24 @@ struct DeleteTests {
         #expect(other.status == .done && other.out == done.out && other.notes.isEmpty)
     }
 
+    @Test("Only --abandon-adoption annotates the cluster, and before it is deleted", arguments: [false, true])
+    func abandonsAdoption(isRequested: Bool) async throws {
+        let cluster = Self.cluster { cluster in
+            cluster.status.clusterID = "abc"
+            cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
+            cluster.status.adoption?.members = [FormerMember(id: cluster.status.members[0].id, name: "old", peerURLs: [])]
+        }
+        #expect(Delete.meaning(of: cluster).hasPrefix("This will abort the adoption"))
+        try await FakeController.run { _ in
+            .ok(cluster.json())
+        } _: { controller, address in
+            let flags = ["--yes", "--wait=false"] + (isRequested ? ["--abandon-adoption"] : [])
+            let status = await Recorder().run(["delete", "ec", "orders"] + flags, at: address)
+            let writes = controller.requests.map(\.method).filter { $0 != .GET }
+            #expect(status == .done && writes == (isRequested ? [.PATCH, .DELETE] : [.DELETE]))
+        }
+    }
+
     @Test("--wait=false returns at once, and says no more than is so")
     func doesNotWait() async throws {
         let asked = try await Self.run(Self.cluster(), [Self.cluster()], "ec", "orders", "--wait=false")

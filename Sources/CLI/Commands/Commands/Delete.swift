@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Domain
+internal import Planning
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -12,6 +13,8 @@ struct Delete: ControllerCommand {
             SnapshotThenDelete takes a final snapshot and then removes it, and Delete removes it. The command asks for \
             confirmation unless --yes is given.
 
+            Deleting a cluster during an adoption aborts it: the new members leave the adopted cluster before they stop.
+
             A deleted object is not re-created from a file that `quorate run` watches until that file changes.
 
             The command waits until the members have stopped and the object is deleted. Ctrl-C and --timeout do not cancel the \
@@ -21,6 +24,7 @@ struct Delete: ControllerCommand {
               quorate delete ec orders
               quorate delete ec/orders --yes
               quorate delete ec/orders --yes --wait=false
+              quorate delete ec/orders --abandon-adoption
               quorate delete -f orders.yaml
             """)
 
@@ -39,6 +43,9 @@ struct Delete: ControllerCommand {
 
     @Flag(name: [.short, .long], help: "Do not ask for confirmation.")
     var yes = false
+
+    @Flag(name: .long, help: "Stop the new members even if they cannot leave the adopted cluster, which may cost its quorum.")
+    var abandonAdoption = false
 
     @Option(
         name: .long, help: ArgumentHelp("Whether to wait until the object is deleted.", valueName: "true|false"))
@@ -97,7 +104,9 @@ struct Delete: ControllerCommand {
     ) async throws -> PendingDeletion? {
         let object = try await context.client.get(type, name)
         let file = Self.file(of: object)
-        let meaning = ([Self.meaning(of: object)] + [file].compactMap(\.self)).joined(separator: "\n")
+        let abandons = self.abandonAdoption && (object as? EtcdCluster)?.status.hasOldMembers == true
+        let warning = abandons ? "They stop even if they cannot leave it. It may lose its quorum permanently." : nil
+        let meaning = [Self.meaning(of: object), warning, file].compactMap(\.self).joined(separator: "\n")
         if !self.yes {
             guard let ask = context.ask else {
                 throw CommandError(
@@ -108,7 +117,15 @@ struct Delete: ControllerCommand {
                 throw CommandError(.unsafe, "nothing was deleted: you did not type \"\(name)\"")
             }
         }
-        try await context.client.delete(object)
+        if abandons {
+            let request = #"{"metadata":{"annotations":{"\#(AbandonAdoptionRequest.annotation)":"\#(object.metadata.uid)"}}}"#
+            _ = try await context.client.patch(EtcdCluster.self, name, request)
+        }
+        do {
+            try await context.client.delete(object)
+        } catch let error as RefusedRequest where error.code == 404 && abandons {
+            // A deletion that was waiting has finished already.
+        }
         // Without finalizers an object goes at once.
         let isGone = object.metadata.finalizers.isEmpty
         if isGone || !self.wait { context.print("\(object.reference) \(isGone ? "deleted" : "is being deleted")") }
@@ -155,6 +172,10 @@ struct Delete: ControllerCommand {
             case .snapshotThenDelete: "take a final snapshot, then delete their data (deletionPolicy SnapshotThenDelete)"
             case .delete: "delete their data permanently (deletionPolicy Delete)"
             }
+        if cluster.status.hasOldMembers {
+            return "This will abort the adoption: the new members of \"\(cluster.metadata.name)\" leave the adopted cluster. "
+                + "It will then stop them and \(fate)."
+        }
         let members = Human.count(cluster.status.members.count, "member")
         return "This will stop \(members) of cluster \"\(cluster.metadata.name)\" and \(fate)."
     }

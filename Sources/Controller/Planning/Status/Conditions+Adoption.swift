@@ -12,6 +12,15 @@ extension Conditions {
             let names = gone.map { $0.name.isEmpty ? $0.id : $0.name }.joined(separator: ", ")
             return self.make("Adopting", .false, "Adopted", names.isEmpty ? "" : "\(names) were replaced.")
         }
+        if self.status.phase == .deleting, self.status.hasOldMembers {
+            let message =
+                self.status.blocked.first { $0.action == "Delete" }.map {
+                    "\($0.reason). It continues when: \($0.unblockedWhen)"
+                }
+            return self.make(
+                "Adopting", .false, "Interrupted",
+                message ?? "The cluster is being deleted. The new members leave the adopted cluster before they stop.")
+        }
         if let blocked = self.status.blocked.first(where: { $0.action == DecisionBuilder.takeOver }) {
             let isUnderWay = self.status.activeAdoption != nil
             return self.make(

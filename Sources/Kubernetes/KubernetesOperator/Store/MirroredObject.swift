@@ -176,10 +176,11 @@ extension MirroredObject {
         return present.filter { $0 != membersFinalizer } + (wants ? [membersFinalizer] : [])
     }
 
-    /// Whether the object must not go before the controller has done its part. What is kept needs no one's time.
+    /// Whether the object needs the finalizer: there is data to delete, or its members must first leave an adopted cluster.
+    /// That holds from when the spec names one, so the finalizer is stored before the controller sees the spec.
     static func mustWait(_ object: Object) -> Bool {
         guard let cluster = object as? EtcdCluster else { return false }
-        return cluster.spec.deletionPolicy != .retain
+        return cluster.spec.deletionPolicy != .retain || cluster.adoptee != nil
     }
 }
 

@@ -39,7 +39,8 @@ struct ObjectPatch {
         var accepted = after
         accepted.metadata.annotations[SpecRefusal.annotation] = nil
         let patched = document.merged(with: .mapping(main))
-        if before.metadata != after.metadata || before.spec != after.spec,
+        let changesFinalizer = MirroredObject.mustWait(before) != MirroredObject.mustWait(after)
+        if before.metadata != after.metadata || before.spec != after.spec || changesFinalizer,
             let missing = MirroredObject(accepted).missing(in: patched)
         {
             main = Node.mapping(main).merged(keepingNulls: missing).mapping ?? main

@@ -15,7 +15,7 @@ extension APIServer {
         for resource in self.table.resources {
             for (key, object) in self.table.all(resource) {
                 guard let owners = object.metadata["ownerReferences"]?.sequence, !owners.isEmpty else { continue }
-                let isOwned = owners.contains { owner in
+                let remaining = owners.filter { owner in
                     let name = "\(owner["apiVersion"]?.string ?? "") \(owner["kind"]?.string ?? "")"
                     // Of a kind that nobody serves, nobody can say that it is gone.
                     guard let kind = kinds[name] else { return true }
@@ -25,7 +25,15 @@ extension APIServer {
                     guard let found = self.table[place], found.uid == owner["uid"]?.string else { return false }
                     return !found.finalizers.contains("foregroundDeletion")
                 }
-                if !isOwned, !object.isBeingDeleted { self.end(key) }
+                guard remaining.count < owners.count, !object.isBeingDeleted else { continue }
+                if remaining.isEmpty {
+                    self.end(key)
+                } else {
+                    // An object that has another owner loses only the reference.
+                    var object = object
+                    object.set(.sequence(remaining), "metadata", "ownerReferences")
+                    self.table.put(key, object)
+                }
             }
         }
         self.finishCascades()

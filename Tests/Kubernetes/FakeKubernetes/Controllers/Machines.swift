@@ -41,6 +41,7 @@ extension APIServer {
             for run in self.machines.runs(on: node) where !run.isStarting && !run.isStopping {
                 let object = self.table[run.key]
                 guard object?.uid != run.pod.uid || object?.isBeingDeleted == true else { continue }
+                if let object, object.uid == run.pod.uid, self.isInPreStopHook(object) { continue }
                 self.machines.runs[run.pod.uid]?.isStopping = true
                 return .stop(run.pod)
             }
@@ -63,6 +64,15 @@ extension APIServer {
             }
         }
         return nil
+    }
+
+    /// Whether a deleted pod still sleeps in its `preStop` hook. A grace period shorter than the hook ends it at once.
+    private func isInPreStopHook(_ pod: Node) -> Bool {
+        guard let sleep = pod.at("spec", "containers")?[0]?.at("lifecycle", "preStop", "sleep", "seconds")?.int,
+            let grace = pod.metadata["deletionGracePeriodSeconds"]?.int, grace > sleep,
+            let end = pod.metadata["deletionTimestamp"]?.string.flatMap({ Timestamp(rfc3339: $0) })
+        else { return false }
+        return self.now + .seconds(Int64(grace - sleep)) < end
     }
 
     /// Whether the Secrets of a pod exist, and no other node has its claims.

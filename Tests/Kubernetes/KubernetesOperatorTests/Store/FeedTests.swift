@@ -36,6 +36,26 @@ import YAML
         #expect(desk.finalizers().isEmpty)
     }
 
+    @Test("With Retain, the finalizer is there from before an adoption until it ends", arguments: [false, true])
+    func finalizerDuringAdoption(isWithdrawn: Bool) async throws {
+        let desk = try await KubernetesDesk()
+        try await desk.apply("deletionPolicy: Retain, bootstrap: {adopt: {endpoints: ['http://old:2379']}}")
+        #expect(desk.finalizers() == [membersFinalizer])
+        try await desk.change { cluster in
+            cluster.status.clusterID = "abc"
+            cluster.status.adoption = cluster.adoptee.map { AdoptionStatus(source: $0) }
+        }
+        // An earlier version of the operator set none.
+        try desk.edit(isWithdrawn ? "{metadata: {finalizers: null}, spec: {bootstrap: null}}" : "metadata: {finalizers: null}")
+        try await desk.restart()
+        #expect(desk.finalizers() == [membersFinalizer])
+        let now = desk.clock.now()
+        try await desk.change {
+            if isWithdrawn { $0.status.adoption?.withdrawnAt = now } else { $0.status.adoption?.completedAt = now }
+        }
+        #expect(desk.finalizers().isEmpty)
+    }
+
     @Test func whatWasHeardAgainCostsNothing() async throws {
         let desk = try await KubernetesDesk()
         try await desk.apply("replicas: 3")

@@ -323,32 +323,6 @@ extension MembershipRules {
             until: "it is added again; or delete \(self.name) and create it again")
         return self.wait("The cluster has no members, since the adoption was withdrawn.", for: Self.steadyInterval)
     }
-
-    /// Takes members of ours out of a cluster whose old members serve it, before ours end: else its quorum might end with them.
-    mutating func leaveAdopted() -> RuleResult? {
-        let own = self.view.members.filter { member in
-            member.process != nil && !self.wasTakenOver(member) && (member.entry != nil || !self.view.membershipKnown)
-        }
-        guard self.isAdopting, !own.isEmpty, self.view.members.contains(where: \.isAdopted) else { return nil }
-        self.state.operation?.step = .removeMember
-        guard self.view.isQuorate else {
-            // One that answers nothing may still be one of those that make a quorum.
-            let isLost = own.allSatisfy { !$0.isRunning || $0.response?.leader == 0 }
-            if isLost, self.memory.absences.quorum ?? .zero >= self.spec.recovery.quorumLossWaitFor { return nil }
-            self.block(
-                "Delete", "the adopted cluster has no visible quorum, so the new members cannot leave it",
-                until: "its old members respond")
-            return self.startMembers() ?? self.wait("Waiting for the adopted cluster.", for: .seconds(1))
-        }
-        // Beside one that is down no healthy one can leave.
-        let ranked = own.filter(\.isLearner) + own.filter { !$0.isHealthy } + own.filter { $0.name != self.view.leader }
-        guard let next = ranked.first ?? own.first, let id = next.entry?.id, self.mayRemove(next)
-        else { return self.wait("The members cannot leave the adopted cluster yet.", for: .milliseconds(500)) }
-        if next.name == self.view.leader, let turn = self.moveLeaderAway(from: next) { return turn }
-        return self.act(
-            .removeMember(member: next.name, id: id, via: self.view.endpoints),
-            why: "The cluster was deleted before the adoption was complete. Its old members keep running.")
-    }
 }
 
 // MARK: Leaving it alone
@@ -388,7 +362,7 @@ extension MembershipRules {
     }
 
     /// Why no old member was asked, as where the file or the Secret is missing that is to be shown to them.
-    private var accessFailure: String? {
+    var accessFailure: String? {
         self.input.observed.adopted.flatMap { $0.members.isEmpty ? $0.failure : nil }
     }
 
@@ -400,7 +374,7 @@ extension MembershipRules {
     }
 
     /// Whether it is an old member whose process and data became ours where they are. It is never removed to undo an adoption.
-    private func wasTakenOver(_ member: MemberView) -> Bool {
+    func wasTakenOver(_ member: MemberView) -> Bool {
         guard member.process != nil, let id = member.id.map({ String($0, radix: 16) }) else { return false }
         return self.status.activeAdoption?.members.contains { $0.id == id } ?? false
     }

@@ -14,7 +14,8 @@ extension MembershipRules {
         self.state.phase = .deleting
         if self.operation?.type != .delete {
             self.begin(
-                .delete, step: .stop, intent: "Delete the cluster, with deletionPolicy \(self.spec.deletionPolicy.rawValue).")
+                .delete, step: self.abortsAdoption ? .removeMember : .stop,
+                intent: "Delete the cluster, with deletionPolicy \(self.spec.deletionPolicy.rawValue).")
         }
         if let failure = self.input.observed.runtimeFailure {
             // Each of these is stored before the first member is made.
@@ -28,11 +29,13 @@ extension MembershipRules {
                 until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes can be listed")
             return self.wait(failure, for: .seconds(1))
         }
+        // First of all, and whatever the cascade or the policy: in a namespace that is being deleted, time is short.
+        if let turn = self.leaveAdopted() { return turn }
         // Kubernetes first takes the owner off the pods, and then removes its finalizer.
         if self.runtime.collectsGarbage, self.cluster.metadata.finalizers.contains("orphan") {
             return self.wait("Waiting for Kubernetes to orphan the pods.")
         }
-        if self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
+        if !self.abortsAdoption, self.view.members.contains(where: { $0.process?.isOrphaned == true }) {
             self.state.operation?.step = .forget
             return self.act(.forget, why: "The cluster was deleted with --cascade=orphan: its members keep running.")
         }
@@ -40,13 +43,13 @@ extension MembershipRules {
         if self.spec.deletionPolicy == .snapshotThenDelete, self.lacksFinalSnapshot, unsaved == nil {
             return self.takeFinalSnapshot()
         }
-        if let turn = self.leaveAdopted() { return turn }
         let kept = self.halfTakenOver
         let running = self.view.members.filter { $0.isRunning && !kept.contains($0.name) }.map(\.name)
         if !running.isEmpty {
             self.state.operation?.step = .stop
             return self.act(.stop(members: running, grace: .seconds(10)), why: "The cluster was deleted.")
         }
+        if self.spec.deletionPolicy == .retain || unsaved != nil, let turn = self.retireLeftMember() { return turn }
         if let unsaved {
             self.event(
                 "ClaimsKept", "There is no durable final snapshot, so the members' PVCs are not deleted: \(unsaved).", .warning
