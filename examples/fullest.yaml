@@ -94,6 +94,7 @@ spec:
     # Archives the WAL continuously, for point-in-time recovery. BackupReady is False while the lag exceeds maxLag.
     archive:
       maxLag: 5s
+      spoolLimit: 2Gi                # archiving pauses when this much WAL waits to be uploaded
     # Verifies snapshots: by default, each is restored into a scratch directory, and its hash is compared.
     verification:
       schedule: "0 5 * * *"          # in the time zone above

@@ -218,6 +218,7 @@ struct Maker {
             backup.archive = make.maybe { make in
                 var archive = ArchiveSpec()
                 archive.maxLag = make.pick([.milliseconds(500), .seconds(5), .seconds(3600)])
+                archive.spoolLimit = make.pick([64 << 20, 2 << 30])
                 return archive
             }
             backup.verification = make.maybe { make in

@@ -75,7 +75,8 @@ extension LiveExecutor {
     func restore(
         _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths, _ report: @escaping Report
     ) async throws {
-        let disk = self.backupDisk(for: places, progress: Self.decoding(report))
+        // The old members are stopped, and this is the data of their successor.
+        let disk = self.backupDisk(for: places, reserve: .disabled, progress: Self.decoding(report))
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let data = try await blocking {

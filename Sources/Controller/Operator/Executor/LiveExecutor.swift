@@ -136,6 +136,7 @@ extension LiveObserver {
             bucket: places.isMirrored ? places.backups : nil, log: "", endpoints: [], maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil, writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
+        source.spoolLimit = spec.spoolLimit
         let hasSource =
             places.external == nil
             ? await self.addLog(of: cluster, observed, observedAt, to: &source)

@@ -236,6 +236,7 @@ extension RuleContext {
     /// snapshot, whatever the archive holds.
     var lacksBase: Bool {
         guard let listing = self.input.observed.snapshots, let id = self.status.currentTimeline else { return false }
+        if self.uncoveredInterruption != nil { return true }
         // An external cluster's archive cannot reach back to a snapshot from before it was enabled.
         let start = self.input.observed.archive.flatMap {
             self.spec.external != nil && $0.clusterID == id ? $0.base.index : nil
