@@ -135,6 +135,7 @@ extension ObjectSubcommand {
         if request.settleSeconds != defaults.settleSeconds { words += ["--settle", "\(request.settleSeconds)s"] }
         if request.includesEncrypted { words.append("--with-encrypted") }
         if request.allowsUnusedKey { words.append("--allow-unused-key") }
+        words += (request.skippedChecks ?? []).flatMap { ["--skip-check", $0] }
         words += self.server.words + ["--approve", "--plan", plan.id]
         let program = ServerOptions(self.options.connection, namespace: nil).caller().start
         return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
