@@ -95,8 +95,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Linearizability", "EtcdWire"),
         Module(
             "Simulation",
-            "Bolt ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire Linearizability MemberCore Operator Platform",
-            "Raft Resources Runtimes Store WALArchive Logging"),
+            "Bolt ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire Linearizability MemberCore Operator Planning",
+            "Platform Raft Resources Runtimes Store WALArchive Logging"),
     ],
     "CLI": [
         Module("Pages", "CPages"),

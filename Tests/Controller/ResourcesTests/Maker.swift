@@ -274,6 +274,8 @@ struct Maker {
         external.endpoints = ["https://10.0.0.5:2379"]
         external.clusterID = self.maybe { _ in "cdf818194e3a8c32" }
         external.user = self.label()
+        external.metricsURLs = self.pick([[], ["http://127.0.0.1:2381"]])
+        external.quota = self.maybe { _ in 8 << 30 }
         external.clearNoSpace = self.pick([true, false])
         if self.pick([true, false]) {
             for field in ExternalSpec.fileFields { external[keyPath: field.value] = self.path() }

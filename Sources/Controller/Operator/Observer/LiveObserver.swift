@@ -210,7 +210,7 @@ extension LiveExecutor {
         let place = paths.cluster
         observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
         observed.hasIdentityMismatch = await self.observeIdentityMismatch(paths)
-        observed.metrics = self.metrics.look(at: observed.members, of: place) { self.credentials.scoped(to: cluster)[$0] }
+        observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         await self.keepRecord(of: cluster, observed)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {

@@ -139,6 +139,15 @@ struct HistorySources: Sendable {
     /// - Parameter rows: Bytes of each key with its value.
     func checkQuota(for rows: [Int], _ members: Members) throws(RecoveryError) {
         let status = members.status
+        if self.cluster.spec.external != nil, status.dbSizeQuota <= 0 {
+            // Any client's request may add about as much.
+            let limit = min(status.dbSize, 1 << 60) + (2 << 20)
+            guard !QuotaHeadroom(size: status.dbSize, inUse: status.dbSizeInUse, quota: limit).holds(rows) else { return }
+            throw RecoveryError(
+                .refused, "",
+                "nothing was written: these keys may grow the database by more than 2 MiB, and its quota is unknown. Set "
+                    + "spec.external.quota or spec.external.metricsURLs, or restore fewer keys")
+        }
         let quota = status.dbSizeQuota > 0 ? status.dbSizeQuota : self.cluster.spec.storage.quota
         guard !QuotaHeadroom(size: status.dbSize, inUse: status.dbSizeInUse, quota: quota).holds(rows) else { return }
         throw RecoveryError(

@@ -93,8 +93,6 @@ extension RestoreRules {
         {
             self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
         }
-        // A refusal is asked about again, which is no sign that the action had no effect.
-        self.forgetSuccess(of: action)
         if let turn = self.act(action, why: why, yielding: true) { return turn }
         guard restore.spec.approved, !restore.isAutomatic else { return nil }
         let waiting = self.wait("The data of the restore \(restore.metadata.name) is being built.", for: Self.jobInterval)
@@ -119,7 +117,6 @@ extension RestoreRules {
             self.beginOperation(choice, for: nil, fingerprint: self.fingerprint(of: source, named: ""))
             return self.takeRestoreStep()
         case .ask(let action, let why):
-            self.forgetSuccess(of: action)
             return self.act(action, why: why)
         case .missing(let message):
             let without = kept.isEmpty ? "the cluster starts empty" : "the cluster starts with the retained data"
@@ -143,7 +140,6 @@ extension RestoreRules {
             self.beginOperation(choice, for: nil, fingerprint: RestoreHistory.automatic)
             return self.takeRestoreStep()
         case .ask(let action, let why):
-            self.forgetSuccess(of: action)
             return self.act(action, why: why)
         case .missing(let message):
             self.block(

@@ -108,7 +108,7 @@ extension RuleContext {
         case .refused(let message):
             let isRepeated = restore?.isAutomatic ?? true
             let isStale = !(.zero..<Self.refusalLifetime).contains(self.now - answer.time)
-            return isRepeated && isStale ? .ask(action, why: why) : .missing(message)
+            return isRepeated && isStale && self.isDue(action) ? .ask(action, why: why) : .missing(message)
         }
     }
 
