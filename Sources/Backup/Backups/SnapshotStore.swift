@@ -104,6 +104,9 @@ public struct SnapshotLabels: Sendable, Hashable {
     package var completedRestores: [String] = []
     /// The etcd cluster ID of an external cluster. ``clusterID`` is then the ID of a timeline.
     package var externalClusterID: String?
+    /// The ID of an external cluster's last ``Rollback``, and the same again if the user has accepted it.
+    package var rollbackID: String?
+    package var acceptedRollbackID: String?
     /// The manifest's own `clusterUID`, if a mark overrides it.
     private var overriddenUID: String?
 

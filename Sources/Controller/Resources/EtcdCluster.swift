@@ -268,6 +268,8 @@ public struct RestoreSource: Sendable, Hashable {
     public var isUndo = false
     /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
     public var allowsDamagedLog = false
+    /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
+    package var timeline: String?
     /// Makes a request differ from an otherwise equal one that has already run.
     package var requestID: String?
 

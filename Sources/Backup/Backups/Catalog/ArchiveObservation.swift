@@ -86,9 +86,12 @@ package struct TimelineEnd: Error, Hashable {
     package var timelineID: UInt64
     /// A sentence without its full stop.
     package var message: String
+    /// Whether the cluster is known not to have the archived history. False for a gap.
+    package var isRollback: Bool
 
-    package init(_ timelineID: UInt64, _ message: String) {
+    package init(_ timelineID: UInt64, _ message: String, isRollback: Bool = false) {
         self.timelineID = timelineID
         self.message = message
+        self.isRollback = isRollback
     }
 }

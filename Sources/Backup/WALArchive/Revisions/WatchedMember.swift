@@ -14,7 +14,7 @@ struct WatchedMember {
     let clock: any WallClock
 
     func restored(_ evidence: String) -> TimelineEnd {
-        TimelineEnd(self.cluster.timelineID, "the cluster was restored or replaced: \(evidence)")
+        TimelineEnd(self.cluster.timelineID, "the cluster was restored or replaced: \(evidence)", isRollback: true)
     }
 
     private func compacted(after revision: Int64) -> TimelineEnd {

@@ -388,6 +388,9 @@ extension RestoreSource: Fielded {
         list.field(
             "target", &self.target, .target, "The point in time to restore. Set one of its fields; the default is latest.")
         list.field(
+            "timeline", &self.timeline, .clusterID,
+            "The ID of the timeline to restore from. Required if the backups have a rollback that was not accepted.")
+        list.field(
             "allowDamagedLog", &self.allowsDamagedLog, .bool,
             "Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a "
                 + "restore is refused.",

@@ -51,7 +51,7 @@ package enum BackupAccount {
     /// - Parameter isForRetention: Whether to leave out the snapshots that retention does not apply to.
     private static func stored(_ builder: DecisionBuilder, isForRetention: Bool = false) -> BackupCatalog {
         var observed = builder.input.observed
-        if isForRetention { observed.snapshots?.snapshots = builder.lineage.own }
+        if isForRetention { observed.snapshots?.snapshots = builder.snapshotsUnderRetention }
         return BackupCatalog(observed, builder.status)
     }
 
@@ -100,8 +100,10 @@ package enum BackupAccount {
             return row
         }
         let (judged, predecessors) = (Set(verdicts.map(\.snapshot.uri)), Set(builder.lineage.predecessors.map(\.uri)))
+        let held = builder.heldTimelines
         func labelled(_ row: BackupRow) -> BackupRow {
             var row = row
+            if held.contains(row.clusterID) { row.keptBy = [RollbackAcceptance.keptBy] }
             if predecessors.contains(row.uri) { row.keptBy = [BackupRow.predecessor] }
             return row
         }
@@ -109,6 +111,7 @@ package enum BackupAccount {
         report.snapshots.insert(contentsOf: inherited, at: 0)
         report.others = report.others.map(labelled)
         if let notice = builder.predecessorNotice { report.notes.append(notice) }
+        if let notice = builder.rollbackNotice { report.notes.append(notice) }
     }
 
     /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.
