@@ -65,6 +65,7 @@ extension SnapshotManifest {
         if let id = self.labels.externalClusterID { object["externalClusterID"] = .string(id) }
         if let id = self.labels.rollbackID { object["rollbackID"] = .string(id) }
         if let id = self.labels.acceptedRollbackID { object["acceptedRollbackID"] = .string(id) }
+        if !self.labels.divergences.isEmpty { object["divergences"] = .sequence(self.labels.divergences.map(\.node)) }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
@@ -100,6 +101,9 @@ extension SnapshotManifest {
         self.labels.externalClusterID = reader.object["externalClusterID"]?.string
         self.labels.rollbackID = reader.object["rollbackID"]?.string
         self.labels.acceptedRollbackID = reader.object["acceptedRollbackID"]?.string
+        for node in reader.object["divergences"]?.sequence ?? [] {
+            self.labels.divergences.append(try Divergence(FieldReader(object: node, path: path)))
+        }
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

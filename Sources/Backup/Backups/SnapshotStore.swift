@@ -107,6 +107,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     /// The ID of an external cluster's last ``Rollback``, and the same again if the user has accepted it.
     package var rollbackID: String?
     package var acceptedRollbackID: String?
+    /// The periods whose backups cannot be trusted, as far as the store still has backups of them.
+    package var divergences: [Divergence] = []
     /// The manifest's own `clusterUID`, if a mark overrides it.
     private var overriddenUID: String?
 

@@ -1,3 +1,5 @@
+package import Platform
+
 /// Members' data, compared at one revision: their answers to `HashKV`.
 public struct DataComparison: Sendable, Hashable {
     /// Each comparison of a cluster has its own.
@@ -7,6 +9,8 @@ public struct DataComparison: Sendable, Hashable {
     public var hashes: [UInt64: UInt32]
     /// Why not all voters could be compared. Then it shows nothing.
     public var failure: String?
+    /// When the observation began that chose the revision; nil if that is not known.
+    package var observedAt: Timestamp?
 
     public init(number: Int, revision: Int64, hashes: [UInt64: UInt32], failure: String? = nil) {
         self.number = number

@@ -39,6 +39,7 @@ extension EtcdClusterStatus {
         status.operation?.details[progressDetail] = nil
         status.jobs = status.jobs.map { JobStatus(type: $0.type, target: $0.target, startedAt: Timestamp(seconds: 0)) }
         status.backup.recoveryWindow?.latest = Timestamp(seconds: 0)
+        status.backup.lastAgreement = nil
         for index in (status.tls?.authorities ?? []).indices { status.tls?.authorities[index].neededUntil = nil }
         if status.backup.archiveLag != nil { status.backup.archiveLag = ArchiveLag(revisions: 0, seconds: 0) }
         for index in status.members.indices {

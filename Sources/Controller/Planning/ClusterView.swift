@@ -229,9 +229,9 @@ struct ClusterView {
         return (leader + healthy.filter { $0.name != self.leader }).compactMap(\.endpoint)
     }
 
-    /// The highest store revision that any member answered with.
+    /// The highest store revision that any member answered with, except one whose data is known to differ.
     var revision: Int64 {
-        self.members.compactMap { $0.response?.header.revision }.max() ?? 0
+        self.members.filter { !$0.wasDiffering }.compactMap { $0.response?.header.revision }.max() ?? 0
     }
 }
 

@@ -40,6 +40,7 @@ extension DecisionBuilder {
         self.backups {
             $0.followVerification()
             $0.completeSnapshots()
+            $0.followDivergences()
             $0.reportStoreOwnership()
         }
         self.restore { $0.refuseForeignBackups() }

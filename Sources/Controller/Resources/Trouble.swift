@@ -278,6 +278,7 @@ private struct Alarm: Sendable {
                 switch condition.reason {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
                 case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable": ""
+                case "SourceDiffers": "See what the next snapshot is waiting for: quorate plan \(name)"
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
                 case "ArchiveBehind": "Check whether the backup store is full or slow."
                 case "SnapshotOverdue": "See what it is waiting for: quorate plan \(name)"

@@ -45,6 +45,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     /// What was archived, and is gone.
     public var loss: LostLog?
     package var timelineEnd: TimelineEnd?
+    /// Nil for a managed cluster, and until a member of an external one has responded.
+    package var sources: ArchiveSources?
 
     public init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
         self.base = base

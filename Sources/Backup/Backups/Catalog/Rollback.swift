@@ -94,6 +94,8 @@ extension Timeline {
     /// False if the backups show that more than a gap lies between the two.
     fileprivate func mayContinue(_ earlier: Timeline) -> Bool {
         guard let first = self.manifests.first, let last = earlier.manifests.last else { return true }
+        // The revisions of a member whose data differed say nothing about the cluster's.
+        if first.labels.divergences.contains(where: { $0.timelineID == earlier.clusterID }) { return true }
         let position = HistoryPosition(first.contents)
         return first.labels.externalClusterID == last.labels.externalClusterID
             && !position.isBefore(revision: earlier.lastKnownEntry)

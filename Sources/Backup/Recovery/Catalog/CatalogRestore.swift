@@ -21,6 +21,7 @@ struct CatalogRestore {
     private var timelineOfDeletion: String?
     /// The timeline that has the target revision, where a rollback has left that in doubt.
     private var timelineOfTarget: String?
+    private let distrusted: DistrustedBackups
     /// Chooses among the catalog's paths, and orders them.
     private var select: ([RecoveryPath]) -> [RecoveryPath] = { $0 }
 
@@ -67,6 +68,10 @@ struct CatalogRestore {
                     + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
         source.skipsUnreadableFiles = request.allowsDamagedLog
+        self.distrusted = DistrustedBackups(source.snapshots)
+        if !request.allowsDamagedLog {
+            source.results.damagedSnapshots.merge(self.distrusted.skippedSnapshots) { found, _ in found }
+        }
         var request = request
         (request.sources, request.backups) = (others, nil)
         self.source = source
@@ -93,10 +98,10 @@ struct CatalogRestore {
             self.timelineOfTarget = try TimelineChoice(self.reader.catalog).preferred(for: self.request.target)
         }
         guard case .beforeDelete = self.request.target else {
-            return try self.attempt(self.request.target, deletedAt: nil, work)
+            return try self.attempt(self.request.target, deletedAt: nil, restoresState: true, work)
         }
         let deleted = try self.attempt(self.request.target, deletedAt: nil, findDeletion)
-        return try self.attempt(.revision(deleted - 1), deletedAt: deleted, work)
+        return try self.attempt(.revision(deleted - 1), deletedAt: deleted, restoresState: true, work)
     }
 
     /// Runs work on the path from each snapshot to the next, for those that overlap a period.
@@ -132,6 +137,7 @@ struct CatalogRestore {
             self.timelineOfDeletion = timeline
             guard let path = self.paths(to: target).first else { return gaps }
             visited.insert(path.base)
+            gaps += self.distrusted.warnings(along: path, to: target).filter { !gaps.contains($0) }
             if let gap = path.gap, !path.segments.isEmpty || gap.cause != .notArchived { gaps.append(gap.message) }
             guard isWanted else { return gaps }
         }
@@ -154,8 +160,9 @@ struct CatalogRestore {
     }
 
     /// Tries the paths to a target in their order.
+    /// - Parameter restoresState: False for a search through the changes, which only warns of a distrusted archive.
     private mutating func attempt<Value>(
-        _ target: RestoreTarget, deletedAt: Int64?, _ work: Work<Value>
+        _ target: RestoreTarget, deletedAt: Int64?, restoresState: Bool = false, _ work: Work<Value>
     ) throws(RecoveryError) -> Value {
         var failed: [(path: RecoveryPath, error: RecoveryError)] = []
         while let path = self.paths(to: target).first(where: { path in !failed.contains { $0.path == path } }) {
@@ -172,6 +179,9 @@ struct CatalogRestore {
             ends.segments = Array(path.segments[(path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes } ?? 0)...])
             if try self.reader.verify(ends, checksHash: !self.request.skipsHashCheck) { continue }
             if let error = self.unreadableFile(lowering: path, to: target) { throw error }
+            if restoresState, !self.request.allowsDamagedLog {
+                try self.distrusted.requireTrustedArchive(along: path, to: target)
+            }
             var request = try self.request(along: path, to: target)
             request.chosen?.missingIdentity = failed.map(\.error).first { $0.code == .needsIdentity }
             request.deletedAt = deletedAt
@@ -275,6 +285,7 @@ struct CatalogRestore {
                 chosen.notes.append(notice.text)
             }
         }
+        chosen.losses += self.distrusted.warnings(along: path, to: target)
         request.chosen = chosen
         if let release = path.snapshot?.labels.etcdVersion, !request.overridesRecordedRelease {
             request.sourceReleases.append(release)

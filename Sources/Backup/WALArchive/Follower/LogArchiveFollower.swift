@@ -74,6 +74,7 @@ actor LogArchiveFollower {
         if let remote { seen = remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) }
         guard var seen else { return nil }
         seen.timelineEnd = self.timelineEnd
+        seen.sources = self.reader.sources
         self.spoolPause.add(to: &seen, uploadFailure: self.remote?.lastFailure)
         self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
         return seen
@@ -108,6 +109,11 @@ actor LogArchiveFollower {
     /// - Returns: How long to wait before the next round.
     func round(_ clock: any WallClock) async -> Duration {
         guard let watched = self.source.watched, let connector else { return self.round(now: clock.now()) }
+        let pause = await self.round(watched, connector, clock)
+        return max(pause, self.reader.retryDelay)
+    }
+
+    private func round(_ watched: WatchedCluster, _ connector: any EtcdConnector, _ clock: any WallClock) async -> Duration {
         guard self.beginRound(at: clock.now()), self.timelineEnd == nil else { return self.pause }
         do {
             try self.requireOwnership()
@@ -286,13 +292,18 @@ actor LogArchiveFollower {
         self.nextRevision = header.revision + 1
     }
 
+    /// Skips the revisions that the watch stream has not delivered. The comparison resumes at the cluster's current revision.
+    func restartComparison() {
+        self.nextRevision = 0
+        self.agreement = WatchAgreement()
+    }
+
     /// Receives a response of the watch stream.
     /// - Returns: Whether the stream has sent all that there was when it began.
     func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
         if response.canceled {
             // The history since was compacted, or etcd's users are on: it can no longer be compared.
-            self.nextRevision = 0
-            self.agreement = WatchAgreement()
+            self.restartComparison()
             return true
         }
         // The stream belongs to the cluster before.

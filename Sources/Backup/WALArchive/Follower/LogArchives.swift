@@ -297,34 +297,44 @@ public final class LogArchives: Sendable {
     private static func listen(
         _ follower: LogArchiveFollower, _ connector: any EtcdConnector, _ clock: any WallClock
     ) async {
+        var failures = 0
         while !Task.isCancelled {
             if let (endpoints, credentials, revision) = await follower.nextWatch() {
                 let connection = connector.connect(to: endpoints, timeout: .seconds(5), as: credentials)
                 if revision > 0 {
-                    let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
-                    await Self.stride(request, connection, follower, clock)
+                    // Without fragments, whose cost to etcd grows with the square of their events.
+                    let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision)
+                    let error = await Self.stride(request, connection, follower, clock)
+                    failures = error == nil ? 0 : failures + 1
+                    if error?.mayBeOversizedResponse == true { await follower.restartComparison() }
                 } else if let read = try? await connection.range(RangeRequest(key: [0])) {
                     await follower.beginComparison(after: read.header)
                 }
             }
-            try? await clock.sleep(for: .seconds(1))
+            try? await clock.sleep(for: Backoff(base: .seconds(1), cap: .seconds(30)).longestDelay(after: max(1, failures)))
         }
     }
 
+    /// - Returns: The error of a stream that failed before it had caught up.
     private static func stride(
         _ request: WatchCreateRequest, _ connection: any EtcdConnection, _ follower: LogArchiveFollower, _ clock: any WallClock
-    ) async {
+    ) async -> EtcdError? {
         let (ends, end) = AsyncStream.makeStream(of: Void.self)
-        await withTaskGroup(of: Void.self) { group in
+        return await withTaskGroup(of: EtcdError?.self) { group -> EtcdError? in
             group.addTask {
-                // Whatever ends the stream, the next one continues from here.
-                try? await connection.watch(request) { response in
-                    if await follower.receive(response, at: clock.now()) { end.finish() }
-                }
-                end.finish()
+                do throws(EtcdError) {
+                    try await connection.watch(request) { response in
+                        if await follower.receive(response, at: clock.now()) { end.finish() }
+                    }
+                    return nil
+                } catch { return error }
             }
-            for await _ in ends {}
-            group.cancelAll()
+            group.addTask {
+                for await _ in ends {}
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
         }
     }
 }

@@ -21,6 +21,8 @@ struct RevisionCollector {
     /// The whole revisions so far, without their leases.
     private(set) var records: [RevisionRecord] = []
     private(set) var failure: Failure?
+    /// Whether the member has accepted the watch.
+    private(set) var isCreated = false
     /// The revision that is being received. A fragment can end in the middle of it.
     private var partial = RevisionRecord()
     private var partialBytes = 0
@@ -45,6 +47,7 @@ struct RevisionCollector {
         guard !response.canceled else {
             return self.failure = response.compactRevision > 0 ? .compacted : .canceled(response.cancelReason)
         }
+        self.isCreated = true
         for event in response.events {
             if event.kv.modRevision != self.next { self.finishRevision() }
             guard event.kv.modRevision == self.next else { return self.failure = .skipped }

@@ -47,11 +47,21 @@ struct RevisionReader: Sendable {
     /// The reads that failed in a row. Each moves the next one to another member.
     private var failures = 0
     private var memberIndex = 0
+    /// The watches since the last successful read. Unlike a request that fails at once, each makes etcd read the whole backlog.
+    private var fruitlessWatches = 0
     /// Whether the cluster is known to have the archived history, and has responded ever since.
     private var isConfirmed = false
     private var ttls: [Int64: Int64] = [:]
     /// The compaction that was last found, and the cluster's revision just afterwards.
     private var compaction: (revision: Int64, seenAt: Int64) = (0, 0)
+    /// Nil until a member has responded.
+    private(set) var sources: ArchiveSources?
+
+    /// How long to wait before the next read. Zero unless watches keep failing.
+    var retryDelay: Duration {
+        guard self.fruitlessWatches > 1 else { return .zero }
+        return Backoff(base: .seconds(1), cap: .seconds(60)).longestDelay(after: self.fruitlessWatches - 1)
+    }
 
     /// - Throws: ``TimelineEnd`` if the cluster cannot continue the archive. Any other error may pass.
     mutating func read(
@@ -66,6 +76,7 @@ struct RevisionReader: Sendable {
             let member = WatchedMember(cluster: cluster, connection: connect(endpoint, timeout), timeout: timeout, clock: clock)
             let batch = try await self.read(from: member, after: tail)
             self.failures = 0
+            self.fruitlessWatches = 0
             self.isConfirmed = true
             return batch
         } catch let error as EtcdError {
@@ -81,14 +92,20 @@ struct RevisionReader: Sendable {
 
     private mutating func read(from member: WatchedMember, after tail: RevisionTail?) async throws -> RevisionBatch {
         let sentAt = member.clock.now()
-        let revision = try await member.currentRevision()
+        let header = try await member.currentHeader()
+        let revision = header.revision
+        self.sources = self.sources ?? ArchiveSources(knownSince: tail == nil ? nil : sentAt)
+        self.sources?.lastReads[header.memberID] = sentAt
         var batch = RevisionBatch(
             timelineID: member.cluster.timelineID, tail: tail, commit: .init(index: UInt64(clamping: revision), at: sentAt))
         guard let tail, revision != tail.revision || !self.isConfirmed else { return batch }
         guard revision >= tail.revision else {
             throw member.restored("its revision went back from \(tail.revision) to \(revision)")
         }
-        if revision > tail.revision { batch.records = try await member.records(after: tail.revision, through: revision) }
+        if revision > tail.revision {
+            self.fruitlessWatches += 1
+            batch.records = try await member.records(after: tail.revision, through: revision)
+        }
         // Checked afterwards: some etcd versions silently omit the deletions of a revision that was just compacted.
         try await member.requireHistory(through: tail)
         try await self.addLeases(to: &batch.records, from: member.connection)
@@ -97,7 +114,7 @@ struct RevisionReader: Sendable {
             batch.records[place].compactRevision = self.compaction.revision
         }
         if let found = try await member.compaction(after: self.compaction.revision, through: revision) {
-            self.compaction = (found, try await member.currentRevision())
+            self.compaction = (found, try await member.currentHeader().revision)
         }
         if !self.isConfirmed { try await member.requireSnapshotHash(compactedTo: self.compaction.revision) }
         return batch

@@ -7,9 +7,15 @@ internal import Synchronization
 /// The requests of one read of a ``RevisionReader``, which all go to the same member.
 struct WatchedMember {
     private static let otherCluster = EtcdError(.failedPrecondition, "it belongs to another cluster")
+    /// How long a member that has accepted a watch may take to deliver it. It keeps working on a large revision after the client
+    /// has left, so an early timeout would only put the same load on the next member. Keepalive pings detect a dead member.
+    private static let deliveryTimeout: Duration = .seconds(120)
+    /// The largest net deletion, in keys, that etcd is asked to send in fragments.
+    private static let maxFragmentedDeletions: Int64 = 10_000
 
     let cluster: WatchedCluster
     let connection: any EtcdConnection
+    /// For each request, and for the creation of a watch.
     let timeout: Duration
     let clock: any WallClock
 
@@ -23,10 +29,11 @@ struct WatchedMember {
             "the revisions after \(revision) were compacted before they could be archived, or the cluster was restored")
     }
 
-    func currentRevision() async throws(EtcdError) -> Int64 {
+    /// The header of a linearizable read.
+    func currentHeader() async throws(EtcdError) -> ResponseHeader {
         let header = try await self.connection.range(RangeRequest(key: [0], keysOnly: true)).header
         guard header.clusterID == self.cluster.clusterID else { throw Self.otherCluster }
-        return header.revision
+        return header
     }
 
     /// A key as it was at a revision; nil if that revision is compacted.
@@ -75,9 +82,11 @@ struct WatchedMember {
 
     /// Returns at least one revision. It may end before `goal`, or after it.
     func records(after revision: Int64, through goal: Int64) async throws -> [RevisionRecord] {
-        let state = WatchState(RevisionCollector(after: revision, through: goal, of: self.cluster.clusterID))
-        let error = await self.watch(from: revision + 1, into: state)
-        let collector = state.collector.withLock { $0 }
+        var (collector, error) = await self.watch(after: revision, through: goal, inFragments: false)
+        if collector.isCreated, collector.records.isEmpty, error?.mayBeOversizedResponse == true {
+            try await self.requireFewDeletions(after: revision, through: goal)
+            (collector, error) = await self.watch(after: revision, through: goal, inFragments: true)
+        }
         guard collector.records.isEmpty else { return collector.records }
         switch collector.failure {
         case .compacted, .skipped: throw self.compacted(after: revision)
@@ -91,11 +100,37 @@ struct WatchedMember {
         }
     }
 
-    /// Watches until the collector is done, the stream fails or the timeout has passed.
-    private func watch(from revision: Int64, into state: WatchState) async -> EtcdError? {
-        let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision, fragment: true)
+    /// Ends the timeline if the revisions of etcd's next response remove many keys. The snapshot that follows costs etcd far less
+    /// than their fragments would.
+    private func requireFewDeletions(after revision: Int64, through goal: Int64) async throws {
+        // One response has at most 1,000 revisions.
+        let last = revision + min(goal - revision, 1_000)
+        let deleted = try await self.keyCount(at: revision) &- self.keyCount(at: last)
+        guard deleted > Self.maxFragmentedDeletions else { return }
+        throw TimelineEnd(
+            self.cluster.timelineID,
+            "revisions \(revision + 1) to \(last) delete \(deleted) keys, and their events do not fit into one response")
+    }
+
+    private func keyCount(at revision: Int64) async throws -> Int64 {
+        guard try await self.read([0], at: revision) != nil else { throw self.compacted(after: revision) }
+        let request = RangeRequest(key: [0], rangeEnd: [0], revision: revision, serializable: true, countOnly: true)
+        return try await self.connection.range(request).count
+    }
+
+    /// Watches until the collector is done, the stream fails or a timeout has passed.
+    /// - Parameter inFragments: Only for a response that is too large to be received whole. etcd measures a fragment again for
+    ///   each event that it adds, so the fragments of 50,000 deletions cost it over a hundred times as much as one response.
+    private func watch(
+        after revision: Int64, through goal: Int64, inFragments: Bool
+    ) async -> (collector: RevisionCollector, error: EtcdError?) {
+        let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision + 1, fragment: inFragments)
+        // etcd reads the whole backlog for each watch, so a watch takes as much of it as one response could have held.
+        let state = WatchState(
+            RevisionCollector(
+                after: revision, through: goal, of: self.cluster.clusterID, maxBytes: inFragments ? 64 << 20 : 8 << 20))
         let (done, signal) = AsyncStream.makeStream(of: Void.self)
-        return await withTaskGroup(of: EtcdError?.self) { group in
+        let error = await withTaskGroup(of: EtcdError?.self) { group -> EtcdError? in
             group.addTask {
                 do throws(EtcdError) {
                     try await self.connection.watch(request) { if state.receive($0) { signal.finish() } }
@@ -108,12 +143,20 @@ struct WatchedMember {
             }
             group.addTask {
                 try? await self.clock.sleep(for: self.timeout)
+                if state.collector.withLock({ $0.isCreated }) { try? await self.clock.sleep(for: Self.deliveryTimeout) }
                 return nil
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
+        return (state.collector.withLock { $0 }, error)
     }
+}
+
+extension EtcdError {
+    /// Whether a stream may have failed at a response above the client's size limit. grpc-swift reports that like any other
+    /// message that it cannot decode.
+    var mayBeOversizedResponse: Bool { self.code == .internal || self.code == .resourceExhausted }
 }
 
 private final class WatchState: Sendable {

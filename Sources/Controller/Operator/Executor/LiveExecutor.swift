@@ -160,7 +160,9 @@ extension LiveObserver {
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
         source.log = "\(member.place.dataDirectory)/member/wal"
-        source.endpoints = running.map(\.place.clientURL)
+        // Every member has the same WAL, but the watch stream of one whose data differs would contradict it.
+        let differing = Set(cluster.status.members.filter(\.isReportedDifferent).map(\.name))
+        source.endpoints = running.filter { !differing.contains($0.place.name) }.map(\.place.clientURL)
         source.credentials = self.credentials[member.place.clientURL]
         source.commit =
             said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit

@@ -51,7 +51,7 @@ final class DataWatch: Sendable {
 
     /// The last comparison; nil where there was none. Begins another one when it is time.
     func look(
-        at cluster: RuntimeConfiguration, _ observed: ObservedCluster, _ questions: Questions
+        at cluster: RuntimeConfiguration, _ observed: ObservedCluster, _ questions: Questions, observedAt: Timestamp? = nil
     ) -> DataComparison? {
         guard let membership = observed.membership else { return self.seen.withLock { $0[Self.key(cluster)]?.last } }
         let (key, uptime) = (Self.key(cluster), self.clock.uptime())
@@ -71,7 +71,8 @@ final class DataWatch: Sendable {
             return self.seen.withLock { $0[key]?.last }
         }
         Task {
-            let comparison = await Self.compare(voters, number, revision, questions)
+            var comparison = await Self.compare(voters, number, revision, questions)
+            comparison.observedAt = observedAt
             self.end(comparison, key, uptime)
         }
         return last
@@ -199,9 +200,9 @@ extension LiveExecutor {
     }
 
     /// Adds the results of the last comparisons, and begins those that are due.
-    func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster) {
+    func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster, observedAt: Timestamp? = nil) {
         let questions = DataWatch.Questions { self.connect([$0], timeout: DataWatch.timeout) }
-        observed.comparison = self.dataWatch?.look(at: cluster, observed, questions)
+        observed.comparison = self.dataWatch?.look(at: cluster, observed, questions, observedAt: observedAt)
         guard observed.external == nil else { return }
         observed.migration = self.migrationWatch?.result(for: cluster.uid, observed, questions)
     }

@@ -40,7 +40,10 @@ package struct ExternalProbe: Sendable {
         }
         observed.userRefusal = probes.allSatisfy { $0.status == nil } ? probes.first(where: \.rejectsCredentials)?.failure : nil
 
-        if let member = Self.best(of: probes) {
+        // A member whose data differs may count other revisions than the cluster.
+        let differing = Set(status.members.filter(\.isReportedDifferent).compactMap { UInt64($0.id, radix: 16) })
+        let trusted = probes.filter { !differing.contains($0.status?.header.memberID ?? 0) }
+        if let member = Self.best(of: trusted) ?? Self.best(of: probes) {
             await self.readCluster(at: member, into: &observed, &external)
             let responding = Set(probes.compactMap { $0.status?.header.memberID })
             let advertised = (observed.membership?.members ?? []).flatMap { member in
@@ -50,6 +53,10 @@ package struct ExternalProbe: Sendable {
             }
             let more = Self.usable(advertised, beside: spec.endpoints).filter { url in !probes.contains { $0.name == url } }
             probes += await self.probe(more).map { $0.checked(against: clusterID) }
+        }
+        if Self.best(of: trusted) == nil, external.revision != nil {
+            external.revision = nil
+            external.failure = "only members whose data differs from the majority's respond"
         }
         observed.probes = Self.assign(probes, to: observed.membership?.members ?? Self.members(of: status))
         observed.external = external

@@ -36,13 +36,15 @@ extension LiveObserver {
         }
     }
 
-    /// Makes the archive read from the voters of an external cluster. Returns false until the cluster has a timeline.
+    /// Makes the archive read from the voters of an external cluster, except those whose data differs from the majority's.
+    /// Returns false until the cluster has a timeline.
     func addWatch(of cluster: EtcdCluster, _ observed: ObservedCluster, to source: inout LogArchives.Source) -> Bool {
         let status = cluster.status
         guard let clusterID = status.clusterID.flatMap({ UInt64($0, radix: 16) }),
             let timelineID = status.timelineID.flatMap({ UInt64($0, radix: 16) })
         else { return false }
-        let voters = observed.members.filter { $0.status?.isLearner != true }
+        let differing = Set(status.members.filter(\.isReportedDifferent).map(\.name))
+        let voters = observed.members.filter { $0.status?.isLearner != true && !differing.contains($0.name) }
         let healthy = voters.filter { $0.status?.leader ?? 0 != 0 }
         source.endpoints = (healthy.isEmpty ? voters : healthy).map(\.endpoint)
         source.credentials = source.endpoints.first.flatMap { self.credentials.scoped(to: cluster)[$0] }

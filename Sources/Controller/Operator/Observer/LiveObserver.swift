@@ -202,6 +202,7 @@ extension LiveExecutor {
             // If this fails, the archive continues from the bucket, as on a new host.
             try? await blocking { [disk = self.disk] in try paths.migrateSpool(on: disk) }
         }
+        let observedAt = self.clock.now()
         var observed = await self.observer.observe(cluster)
         if let unsynchronized {
             observed.authorities = nil
@@ -216,7 +217,7 @@ extension LiveExecutor {
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)
         }
-        self.scoped(to: cluster).compareData(of: place, &observed)
+        self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt)
         return observed
     }
 

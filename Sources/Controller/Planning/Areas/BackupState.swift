@@ -28,6 +28,7 @@ struct BackupState: AreaState {
     mutating func beginTimeline() {
         self.backup.recoveryWindow = nil
         self.backup.lastScheduledTime = nil
+        self.backup.lastAgreement = nil
     }
 }
 

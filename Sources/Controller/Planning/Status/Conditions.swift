@@ -156,7 +156,7 @@ struct Conditions {
         if let damaged = self.builder.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
             return self.make("BackupReady", .false, "DamagedSnapshot", "\(name): \(damaged[name] ?? "")")
         }
-        if let problem = self.builder.archiveProblem {
+        if let problem = self.builder.divergenceProblem ?? self.builder.archiveProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
         if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {

@@ -107,7 +107,7 @@ extension RuleContext {
 
 extension MemberView {
     /// Whether the status says so of this very member, and not of an earlier one of its name.
-    fileprivate var wasDiffering: Bool {
+    var wasDiffering: Bool {
         guard let previous = self.previous, let id = self.id, previous.id == String(id, radix: 16) else { return false }
         return previous.isReportedDifferent
     }

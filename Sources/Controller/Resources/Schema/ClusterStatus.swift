@@ -105,6 +105,11 @@ extension BackupStatus: Fielded {
         list.field("recoveryWindow", &self.recoveryWindow, .object, "The period that point-in-time recovery covers.")
         list.field("archiveLag", &self.archiveLag, .object, "How far the WAL archive is behind.")
         list.field("verification", &self.verification, .object, "Which snapshots were verified, and how.")
+        list.field("lastAgreement", &self.lastAgreement, .object, "When all members were last seen to have the same data.")
+        list.field(
+            "divergences", &self.divergences, .list(of: .object),
+            "Members whose data differed, until a snapshot records which backups came from them.",
+            isOmitted: self.divergences.isEmpty)
     }
 }
 

@@ -208,6 +208,7 @@ package enum BackupAccount {
             let age = problem.listedAt.map { "from \($0)" } ?? "out of date"
             report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
         }
+        report.notes += builder.divergenceNotes
         guard let backup = builder.spec.backup else {
             report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
             return

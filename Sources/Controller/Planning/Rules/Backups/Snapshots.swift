@@ -136,8 +136,7 @@ extension BackupRules {
     private func snapshotSource() -> MemberView? {
         let all = self.view.voters.filter { $0.isHealthy && $0.name != self.jobs.defragmentingMember }
         let differing = self.differing
-        let right = all.filter { !differing.contains($0) }
-        let serving = right.isEmpty ? all : right
+        let serving = all.filter { !differing.contains($0) }
         let healthy = self.hasCopy ? serving.filter { !$0.isLost } : serving
         let leader = healthy.first { $0.name == self.view.leader }
         let head = leader?.response?.raftIndex ?? 0
@@ -236,7 +235,7 @@ extension RuleContext {
     /// snapshot, whatever the archive holds.
     var lacksBase: Bool {
         guard let listing = self.input.observed.snapshots, let id = self.status.currentTimeline else { return false }
-        if self.uncoveredInterruption != nil { return true }
+        if self.uncoveredInterruption != nil || !self.status.backup.divergences.isEmpty { return true }
         // An external cluster's archive cannot reach back to a snapshot from before it was enabled.
         let start = self.input.observed.archive.flatMap {
             self.spec.external != nil && $0.clusterID == id ? $0.base.index : nil
@@ -253,6 +252,7 @@ extension RuleContext {
         labels.completedRestores = self.status.completedRestores
         labels.externalClusterID = self.spec.external == nil ? nil : self.status.clusterID
         self.addRollback(to: &labels)
+        labels.divergences = self.divergences
         return labels
     }
 }

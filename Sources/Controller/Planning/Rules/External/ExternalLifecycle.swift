@@ -52,6 +52,10 @@ extension MembershipRules {
         let (timeline, restored) = (self.status.timelineID, "the cluster was restored or replaced")
         // Only revisions from before this observation's read can be compared with it.
         let stored = self.cluster.status
+        // The revisions that were seen so far may be that member's, so they are not compared.
+        if let divergence = stored.backup.divergences.first(where: { $0.timelineID == timeline }) {
+            return ("the data of \(divergence.member) differs from the majority's", false)
+        }
         let snapshot = stored.backup.lastSnapshot.flatMap { $0.clusterID == timeline ? $0 : nil }
         let highest = max(stored.revision, self.input.memory.revision, snapshot?.revision ?? 0)
         let wentBack = "\(restored): its revision went back from \(highest) to \(revision)"
@@ -70,7 +74,6 @@ extension MembershipRules {
         if let end = self.input.observed.archive?.timelineEnd, String(end.timelineID, radix: 16) == timeline {
             return (end.message, end.isRollback)
         }
-        if revision < highest { return (wentBack, false) }
         let timelines = (self.input.observed.snapshots?.snapshots ?? []).map(\.labels.clusterID)
         return timelines.last != timeline && timelines.contains { $0 == timeline }
             ? ("the backup store has a later timeline", false) : nil
