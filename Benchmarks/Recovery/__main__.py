@@ -10,12 +10,13 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import deletion
 import external
 import scenarios
 from environment import BenchmarkError, Environment
 from meter import MB
 
-PARTS = ["aged", "small", "large", "external"]
+PARTS = ["aged", "small", "large", "external", "deletion"]
 MODES = ["plain", "encrypted"]
 SCRATCH_ALLOWANCE = 256 * MB
 
@@ -86,6 +87,11 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["External cluster, members' CPU with / without the controller"] = watched.cpu_ratio
         rows["External cluster, highest lag, s"] = watched.lag_seconds
         rows["External cluster, controller's heap, MB"] = watched.heap / MB
+    if "deletion" in parts:
+        with environment(options, "deletion", mode) as created:
+            deleted = deletion.measure(created)
+        rows["Deleting 50,000 keys, etcd's CPU archived / watched"] = deleted.archived_cpu_seconds / deleted.plain_cpu_seconds
+        rows["Deleting 50,000 keys, highest lag, s"] = deleted.lag_seconds
     return rows
 
 

@@ -25,15 +25,15 @@ class ExternalResults:
     heap: int = 0
 
 
-def start_members(environment: Environment) -> list[subprocess.Popen[bytes]]:
+def start_members(environment: Environment, count: int = 3) -> list[subprocess.Popen[bytes]]:
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(6)]
     urls = [f"http://127.0.0.1:{listener.getsockname()[1]}" for listener in sockets]
     for listener in sockets:
         listener.close()
     etcd = Path(os.environ.get("QUORATE_ETCD_35", ".tools/etcd-3.5"), "etcd")
-    cluster = ",".join(f"m{number}={urls[3 + number]}" for number in range(3))
+    cluster = ",".join(f"m{number}={urls[3 + number]}" for number in range(count))
     members = []
-    for number in range(3):
+    for number in range(count):
         flags = [f"--name=m{number}", f"--data-dir={environment.members}/{number}", f"--initial-cluster={cluster}"]
         flags += [f"--{kind}-client-urls={urls[number]}" for kind in ("listen", "advertise")]
         flags += [f"--{kind}-peer-urls={urls[3 + number]}" for kind in ("listen", "initial-advertise")]
@@ -55,13 +55,18 @@ def load(environment: Environment, members: list[subprocess.Popen[bytes]]) -> fl
     return sum(cpu_seconds(member.pid) for member in members) - before
 
 
-def measure(environment: Environment) -> ExternalResults:
-    members = start_members(environment)
+def protect(environment: Environment) -> None:
+    """Starts a controller that archives the members, and waits for its first snapshot."""
     spec = {"external": {"endpoints": [environment.endpoint]}, "backup": environment.backup_spec(archive={})}
     manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
     environment.start()
     environment.run(environment.program, "apply", "-f", "-", input=json.dumps(manifest))
     wait_for("the first snapshot", lambda: environment.cluster()["status"]["backup"]["lastSnapshot"])
+
+
+def measure(environment: Environment) -> ExternalResults:
+    members = start_members(environment)
+    protect(environment)
     load(environment, members)
     results, ratios = ExternalResults(), []
     for _ in range(ROUNDS):
