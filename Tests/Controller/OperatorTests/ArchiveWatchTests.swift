@@ -37,6 +37,7 @@ struct ArchiveWatchTests {
 
         let asked = Mutex<[Int64]>([])
         var connector = FakeConnector { request in
+            #expect(!request.fragment)
             let begins = asked.withLock { asked in
                 asked.append(request.startRevision)
                 return asked.count == 1

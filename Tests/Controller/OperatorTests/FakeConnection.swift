@@ -7,6 +7,8 @@ struct FakeConnector: EtcdConnector {
 
     /// Answers one watch: created, then whatever there is.
     var tell: @Sendable (WatchCreateRequest) -> [WatchResponse] = { _ in [] }
+    /// The error that ends a watch after its responses; nil if it stays open.
+    var watchFailure: @Sendable (WatchCreateRequest) -> EtcdError? = { _ in nil }
     var status: Answer<StatusRequest, StatusResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var range: Answer<RangeRequest, RangeResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var authStatus: Answer<AuthStatusRequest, Bool> = { _ throws(EtcdError) in throw FakeConnection.unknown }
@@ -37,6 +39,7 @@ struct FakeConnection: EtcdConnection {
         _ request: WatchCreateRequest, onResponse: @escaping @Sendable (WatchResponse) async -> Void
     ) async throws(EtcdError) {
         for response in self.answers.tell(request) { await onResponse(response) }
+        if let failure = self.answers.watchFailure(request) { throw failure }
         while !Task.isCancelled { try? await Task.sleep(for: .seconds(60)) }
         throw EtcdError(.canceled, "cancelled")
     }

@@ -87,8 +87,10 @@ struct Play {
         guard self.differing != nil else { return nil }
         var hashes: [UInt64: UInt32] = [:]
         for id in self.voters.map(\.id) { hashes[id] = self.wrongIDs.firstIndex(of: id).map { UInt32($0) + 2 } ?? 1 }
-        return DataComparison(
+        var comparison = DataComparison(
             number: Int(self.now.nanoseconds), revision: 7, hashes: self.obstacle == nil ? hashes : [:], failure: self.obstacle)
+        comparison.observedAt = self.now
+        return comparison
     }
 
     /// Sets the clock, with no time passing.

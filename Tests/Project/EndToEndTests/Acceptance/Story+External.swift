@@ -26,6 +26,7 @@ extension Story {
             "shorten retention": self.shortenRetention,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": { try await self.rebuildSite(owner) },
+            "delete many keys": self.deleteManyKeys,
         ]
     }
 

@@ -44,6 +44,7 @@ final class Story {
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": self.loseEverything,
             "shorten retention": self.shortenRetention,
+            "delete many keys": self.deleteManyKeys,
         ]
     }
 
