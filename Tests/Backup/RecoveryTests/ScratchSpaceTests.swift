@@ -49,9 +49,9 @@ struct ScratchSpaceTests {
 
     @Test("Downloads, decoded files and restored databases leave the reserve free", arguments: ["download", "decode", "write"])
     func reserve(use: String) throws {
-        let (local, bucket, size) = (SimulatedDisk(seed: 1), MemoryFiles(uri: "s3://copy"), Int64(8 << 20))
-        let reserve = FreeSpaceReserve { _ in (size - local.usedBytes, size) }
-        let content = [UInt8](repeating: 7, count: 7 << 20)
+        let (local, bucket) = (SimulatedDisk(seed: 1), MemoryFiles(uri: "s3://copy"))
+        let reserve = FreeSpaceReserve { _ in (2 << 20, 8 << 20) }
+        let content = [UInt8](repeating: 7, count: 2 << 20)
         try bucket.put("file", use == "decode" ? try Encoding(compresses: true).encode(content) : content, if: .always)
         let stores = BackupDisk(local, stores: OnlyStore(only: bucket), scratch: "/scratch", keeps: nil, reserve: reserve)
         var disk = DecodingDisk(stores, keyring: Keyring(remedy: ""), scratch: "/scratch")

@@ -162,6 +162,20 @@ struct SpoolSpaceTests {
         #expect(try host.uploaded == Array(1...17))
     }
 
+    @Test("A large batch of an external cluster's revisions is cut where it would not fit")
+    func largeBatch() throws {
+        var record = RevisionRecord()
+        var pair = KeyValue()
+        pair.value = Array(repeating: 7, count: 1 << 20)
+        record.events = [WatchEvent(type: .put, kv: pair)]
+        let records = Array(repeating: record, count: 20)
+        let usage = try SpoolUsage(of: "/spool", disk: SimulatedDisk(seed: 1))
+        let tight = FreeSpaceReserve { _ in (30 << 20, 60 << 20) }
+        #expect(usage.fitting(records, limit: .max, .disabled).count == 20)
+        #expect(usage.fitting(records, limit: 10 << 20, .disabled).count == 4)
+        #expect(usage.fitting(records, limit: .max, tight).count == 4)
+    }
+
     @Test("A spool that hovers at its limit counts as one pause")
     func repeatedPauses() {
         var pause = SpoolPause()
@@ -199,7 +213,7 @@ struct SpoolSpaceTests {
 
         input.observed.archive = archive
         #expect(ready()?.reason == "ArchiveInterrupted" && decide(input).status.backup.lastScheduledTime == input.now)
-        input.observed.snapshots?.snapshots[0].labels.takenAt = input.now
+        input.observed.snapshots?.snapshots[0].labels.takenAt = play.now
         input.observed.snapshots?.snapshots[0].contents.raftIndex += 1
         #expect(ready()?.status == .true && decide(input).status.backup.lastScheduledTime != input.now)
 

@@ -34,6 +34,8 @@ actor LogArchiveFollower {
     /// Where the spool ends, as read from the disk while the archiver stays closed for lack of space.
     private var closedEnd: Spooled?
     private var spoolPause = SpoolPause()
+    /// The spool's size when this round began; nil if there is no spool, or it cannot be read.
+    private var usage: SpoolUsage?
     /// How many rounds in a row have run out of space.
     private var spaceFailures = 0
     private let reserve: FreeSpaceReserve
@@ -118,11 +120,12 @@ actor LogArchiveFollower {
         do {
             try self.requireOwnership()
             let tail = try self.archiver.resume(timeline: watched.timelineID, now: self.now)
-            guard let batch = try await self.read(watched, after: tail, connector, clock), self.beginRound(at: clock.now())
+            guard var batch = try await self.read(watched, after: tail, connector, clock), self.beginRound(at: clock.now())
             else {
                 return self.pause
             }
             try self.requireOwnership()
+            if let usage { batch.records = usage.fitting(batch.records, limit: self.source.spoolLimit, self.reserve) }
             return try self.archiver.append(batch, now: self.now).map(self.finishRound) ?? self.pause
         } catch let end as TimelineEnd {
             self.timelineEnd = end
@@ -334,8 +337,9 @@ actor LogArchiveFollower {
     /// with the members, and the archive continues without a gap if they still have them when there is room again.
     /// - Returns: Whether a round may run.
     private func checkSpoolSpace() -> Bool {
+        self.usage = self.remote == nil ? nil : try? SpoolUsage(of: self.source.root, disk: self.disk)
         // If the spool cannot be read, the round reports that.
-        guard self.remote != nil, let usage = try? SpoolUsage(of: self.source.root, disk: self.disk) else { return true }
+        guard let usage else { return true }
         let shortage = usage.shortage(limit: self.source.spoolLimit, self.reserve)
         self.archiver.closesEverySegment = shortage != nil
         guard let shortage else { return true }

@@ -28,6 +28,18 @@ struct SpoolUsage {
         }
     }
 
+    /// The first of an external cluster's revisions that may be appended in one round. A batch can have tens of megabytes, so
+    /// one that would pass the limit or the reserve is cut to ``minimum`` bytes, or to its first revision.
+    func fitting(_ records: [RevisionRecord], limit: Int64, _ reserve: FreeSpaceReserve) -> [RevisionRecord] {
+        var total: Int64 = 0
+        let ends = records.map { record in
+            for event in record.events { total += Int64(event.kv.key.count + event.kv.value.count) }
+            return total
+        }
+        guard total > limit - self.bytes || reserve.shortage(writing: total, at: self.root) != nil else { return records }
+        return Array(records.prefix(max(1, ends.count { $0 <= Self.minimum })))
+    }
+
     /// Why the spool may not grow, as a sentence without its full stop; nil if it may.
     func shortage(limit: Int64, _ reserve: FreeSpaceReserve) -> String? {
         guard self.bytes < limit else {
