@@ -172,11 +172,21 @@ package struct UndeletePlanner: Sendable {
                 steps[index] = step
             }
         }
-        for (volume, claim) in self.claims where steps[volume]?.expectedRevision != nil {
-            guard steps[claim]?.decision != .exists, steps[claim]?.expectedRevision == nil else { continue }
-            steps[volume]?.decision = .skip(reason: "its claim does not come back")
-        }
+        self.withdrawCompanions(from: &steps, predicted)
         return self.families.joined().compactMap { steps[$0] }
+    }
+
+    /// A volume is written before its claim, and Endpoints before their Service. They stay away if that is then held back.
+    private func withdrawCompanions(from steps: inout [Int: Step], _ predicted: CurrentObjects) {
+        let services = steps.values.map(\.object.key).filter { $0.resource == .services && predicted.objects[$0] == nil }
+        let endpoints = Set(services.map { $0.sibling(.endpoints) })
+        for (index, step) in steps where step.expectedRevision != nil {
+            if endpoints.contains(step.object.key) {
+                steps[index]?.decision = .blocked(reason: "its Service does not come back")
+            } else if let claim = self.claims[index], steps[claim]?.decision != .exists, steps[claim]?.expectedRevision == nil {
+                steps[index]?.decision = .skip(reason: "its claim does not come back")
+            }
+        }
     }
 
     /// A volume keeps its policy only if it still exists, and is not about to be reclaimed.

@@ -230,6 +230,25 @@ struct ObjectCheckTests {
         }
     }
 
+    @Test("Endpoints and a volume are not written without their Service and their claim")
+    func companions() async throws {
+        try await ObjectCluster.run { cluster in
+            let (service, endpoints) = ("services/specs/shop/web", "services/endpoints/shop/web")
+            let (claim, volume) = ("persistentvolumeclaims/shop/data", "persistentvolumes/disk")
+            try await cluster.put(service, "spec: {clusterIPs: [10.0.0.7]}")
+            try await cluster.put(endpoints)
+            try await cluster.put(volume, "spec: {claimRef: {namespace: shop, name: data, uid: \(claim)}}")
+            try await cluster.put(claim, "spec: {volumeName: disk}")
+            try await cluster.delete(service, endpoints, claim, volume)
+            try await cluster.put("services/specs/other/web", "spec: {clusterIPs: [10.0.0.7]}")
+            try await cluster.put(claim, uid: "new")
+            for name in ["svc/web", "pvc/data"] {
+                let plan = try await cluster.recover(ObjectRequest(.undelete, name)).plan
+                #expect(plan.objects.count == 2 && plan.writeCount == 0)
+            }
+        }
+    }
+
     /// The check, the object, its earlier version and its current one.
     static let reverts: [[String]] = [
         [
