@@ -166,6 +166,7 @@ extension DecisionBuilder {
         let view = ClusterView(input)
         self.init(input: input, view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
         var history = self.memory.history
+        history.forgetSnapshot(ifListedIn: input.observed.snapshots)
         history.update { self.circumstances(of: $0) }
         self.all.memory.history = history
         for job in input.jobs.values { self.markWanted(job.action) }

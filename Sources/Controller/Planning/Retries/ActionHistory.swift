@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources
@@ -56,6 +57,13 @@ struct ActionHistory: Sendable, Hashable {
         self.entries[action.historyID] = entry
     }
 
+    /// Forgets a successful snapshot once the backup store lists it. Until then, the next one counts as its repetition.
+    mutating func forgetSnapshot(ifListedIn listing: SnapshotListing?) {
+        let id = ActionID(.takeSnapshot)
+        guard let entry = self.entries[id], entry.failure == nil, let listing else { return }
+        if listing.snapshots.contains(where: { entry.action.id.subjects.contains($0.name) }) { self.entries[id] = nil }
+    }
+
     /// Forgets the attempts whose circumstances have changed, so that their actions may be repeated at once.
     mutating func update(_ current: (Entry) -> Circumstances) {
         self.entries = self.entries.compactMapValues { entry in
@@ -80,7 +88,7 @@ extension Action {
         switch (self, earlier) {
         case (.restart(let new, _, _), .restart(let old, _, _)): new == old
         case (.proveSnapshot(_, _, let new), .proveSnapshot(_, _, let old)): new == old
-        case (.addLearner, _): true
+        case (.addLearner, _), (.takeSnapshot, _): true
         default: self.id == earlier.id
         }
     }

@@ -89,6 +89,11 @@ extension MembershipRules {
                 return self.restoreTrust() ?? self.handleQuorumLoss()
             }
             self.state.operation?.step = .elect
+            for member in self.places where !member.isRunning && self.memory.restarts[member.name] != nil {
+                let output = member.process?.lastOutput.map { ": \($0)" } ?? ""
+                self.block(
+                    "Start \(member.name)", "it exited\(output)", until: "it is restarted after a backoff", isTransient: true)
+            }
             return self.wait("Waiting for the members to elect a leader.")
         }
         let listed = Set(self.view.listed.flatMap { $0.entry?.peerURLs ?? [] })
