@@ -19,8 +19,8 @@ struct Simulate: AsyncParsableCommand {
             With --only liveness, a third simulation runs instead: faults overlap with each other and with the controller's \
             changes, and the controller must never stall.
 
-            --controller without --scenario also makes each kind of action fail, or have no effect, for an hour, and checks \
-            how often it is repeated.
+            --controller without --scenario also makes each kind of action fail, or have no effect, and checks how often it is \
+            repeated.
 
             Examples:
               quorate simulate --seed 42

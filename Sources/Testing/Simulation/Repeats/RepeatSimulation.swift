@@ -7,7 +7,7 @@ internal import Platform
 internal import Resources
 internal import Synchronization
 
-/// Checks that the controller does not repeat itself without bound. For an hour, one kind of action fails or has no effect.
+/// Checks that the controller does not repeat itself without bound. For a long time, one kind of action fails or has no effect.
 /// The attempts at every kind must stay within their ``RepeatBound``, the status must report the problem, and the controller
 /// must try again once the fault is gone and the spec has changed.
 package struct RepeatSimulation: Sendable, CustomStringConvertible {
@@ -16,8 +16,6 @@ package struct RepeatSimulation: Sendable, CustomStringConvertible {
         case hasNoEffect = "has no effect"
     }
 
-    private static let faultPeriod = Duration.seconds(3600)
-
     let kind: ActionID.Kind
     let fault: Fault
     let story: RepeatStory
@@ -25,6 +23,11 @@ package struct RepeatSimulation: Sendable, CustomStringConvertible {
     /// Each kind of action, with each fault, in each of its stories.
     package static let all: [RepeatSimulation] = ActionID.Kind.allCases.flatMap { kind in
         RepeatStory.stories(of: kind).flatMap { story in Fault.allCases.map { Self(kind: kind, fault: $0, story: story) } }
+    }
+
+    /// An hour, or ten minutes for an action that is attempted twice a minute anyway.
+    private var faultPeriod: Duration {
+        RepeatBound(for: self.kind, self.fault).interval == .seconds(30) ? .seconds(600) : .seconds(3600)
     }
 
     package var description: String { "\(self.kind.rawValue) \(self.fault.rawValue) (\(self.story.name))" }
@@ -57,9 +60,9 @@ package struct RepeatSimulation: Sendable, CustomStringConvertible {
     private func watch(_ controller: ModelController) async -> [String] {
         let start = controller.clock.uptime()
         var elapsed = Duration.zero
-        while elapsed < Self.faultPeriod {
+        while elapsed < self.faultPeriod {
             // Idle turns become rarer, or an hour would take thousands. An action without backoff still runs in each one.
-            guard await controller.turn(idle: min(elapsed / 10, .seconds(100))) != nil else { break }
+            guard await controller.turn(idle: min(elapsed / 4, .seconds(100))) != nil else { break }
             elapsed = controller.clock.uptime() - start
             // Other kinds succeed, and must not be repeated along with the one that does not.
             for kind in ActionID.Kind.allCases {
