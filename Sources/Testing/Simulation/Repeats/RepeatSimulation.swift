@@ -147,6 +147,8 @@ private struct ModelController {
             guard var restore = try? await self.objects.get(EtcdRestore.self, key: key) else { return }
             restore.spec.approved = false
             _ = try? await self.objects.update(restore)
+        case .wait(let duration):
+            self.clock.advance(by: duration)
         case .delete:
             let now = self.clock.now()
             await self.apply(.change { $0.metadata.deletionTimestamp = now })

@@ -15,6 +15,7 @@ struct RepeatStory: Sendable {
         /// A restore whose approval is withdrawn once its data is built.
         case withdrawnRestore
         case delete
+        case wait(Duration)
     }
 
     var name: String
@@ -39,8 +40,7 @@ struct RepeatStory: Sendable {
         case .updatePeerURL: [Self("enable TLS", [.change { $0.spec.tls = TLSSpec() }])]
         case .addLearner, .promote: [Self("scale up", [.change { $0.spec.replicas = 4 }])]
         case .removeMember, .retire: [Self("scale down", [.change { $0.spec.replicas = 2 }])]
-        case .clearRemoved:
-            [Self("scale down", [.change { $0.spec.replicas = 2 }]) { $0.recovery.keepRemoved = .seconds(1) }]
+        case .clearRemoved: [.cleanup]
         case .restart: [.newOptions]
         case .moveLeader: [.newOptions, .full, Self.full.external]
         case .compact, .disarmNoSpace: [.full, Self.full.external]
@@ -84,9 +84,13 @@ struct RepeatStory: Sendable {
         spec.backup?.archive = ArchiveSpec()
     }
 
-    private static let verification = Self("verification", [.snapshot("a")]) { spec in
+    private static let verification = Self("verification", [.snapshot("a"), .wait(.seconds(86_400))]) { spec in
         spec.backup = BackupSpec()
         spec.backup?.verification = VerificationSpec(schedule: "30 3 * * *")
+    }
+
+    private static let cleanup = Self("cleanup", [.change { $0.spec.replicas = 2 }, .wait(.seconds(7200))]) {
+        $0.recovery.keepRemoved = .seconds(3600)
     }
 
     private static let retention = Self("retention", [.snapshot("a"), .snapshot("b")]) { spec in
