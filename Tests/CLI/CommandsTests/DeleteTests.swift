@@ -64,6 +64,7 @@ struct DeleteTests {
         let cluster = Self.cluster { cluster in
             cluster.status.clusterID = "abc"
             cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
+            cluster.status.adoption?.source.endpoints = ["http://old:2379"]
             cluster.status.adoption?.members = [FormerMember(id: cluster.status.members[0].id, name: "old", peerURLs: [])]
         }
         #expect(Delete.meaning(of: cluster).hasPrefix("This will abort the adoption"))

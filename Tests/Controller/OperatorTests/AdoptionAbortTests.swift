@@ -74,6 +74,16 @@ struct AdoptionAbortTests {
         Self.expectCleanAbort(&play)
     }
 
+    @Test("New members that vote but do not respond are removed only if they are losing their data", arguments: [false, true])
+    func unobservable(isLost: Bool) {
+        var play = Self.play(old: 1, new: 3)
+        play.cluster.metadata.deletionTimestamp = play.now
+        var input = play.input
+        input.observed.probes = []
+        for index in input.observed.processes.indices where isLost { input.observed.processes[index].data = .lost }
+        #expect(decide(input).action?.name == (isLost ? "RemoveMember" : nil))
+    }
+
     @Test("An old member that is down does not hold up the deletion if the others are a quorum")
     func oldMemberDown() {
         var play = Self.play(old: 3, new: 1)

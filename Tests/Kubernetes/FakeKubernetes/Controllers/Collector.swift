@@ -77,7 +77,9 @@ extension APIServer {
     private mutating func emptyNamespaces() {
         for (key, namespace) in self.table.all("namespaces") where namespace.isBeingDeleted {
             let contents = self.table.contents(of: key.name)
-            for inner in contents where self.table[inner]?.isBeingDeleted == false { self.end(inner) }
+            // As in Kubernetes 1.34, nothing else is deleted until the pods are gone.
+            let pods = contents.filter { $0.resource == "pods" }
+            for inner in pods.isEmpty ? contents : pods where self.table[inner]?.isBeingDeleted == false { self.end(inner) }
             if contents.isEmpty, namespace.finalizers.isEmpty {
                 self.remove(key)
             } else if namespace.at("status", "phase") != "Terminating" {

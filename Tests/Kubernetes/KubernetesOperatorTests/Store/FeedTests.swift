@@ -42,8 +42,8 @@ import YAML
         try await desk.apply("deletionPolicy: Retain, bootstrap: {adopt: {endpoints: ['http://old:2379']}}")
         #expect(desk.finalizers() == [membersFinalizer])
         try await desk.change { cluster in
-            cluster.status.clusterID = "abc"
             cluster.status.adoption = cluster.adoptee.map { AdoptionStatus(source: $0) }
+            cluster.status.clusterID = "abc"
         }
         // An earlier version of the operator set none.
         try desk.edit(isWithdrawn ? "{metadata: {finalizers: null}, spec: {bootstrap: null}}" : "metadata: {finalizers: null}")

@@ -86,8 +86,8 @@ extension MembershipRules {
             return self.accessFailure
                 ?? "its old members would have no quorum (unhealthy: \(unhealthy.joined(separator: ", ")))"
         }
-        // In a namespace that is being deleted, members drop out of DNS while they still vote. They are about to stop in any
-        // case, so a leader is enough to try: etcd refuses a removal that would cost it the quorum.
+        // Older Kubernetes versions delete a namespace's PVCs and Services with its pods, so members drop out of DNS while they
+        // still vote. They are about to stop, so a leader is enough to try: etcd refuses a removal that would cost the quorum.
         let isLastChance = self.view.membershipKnown && self.view.leader != nil && new.allSatisfy(\.isLost)
         return self.view.isQuorate || isLastChance ? nil : "it has no quorum"
     }
