@@ -2,11 +2,13 @@ package import Platform
 
 /// The last comparison in which all members had the same data.
 package struct DataAgreement: Sendable, Hashable {
+    package var timelineID: String
     package var revision: Int64
     /// A time at which the cluster had not passed the revision yet.
     package var time: Timestamp
 
-    package init(revision: Int64, time: Timestamp) {
+    package init(timelineID: String, revision: Int64, time: Timestamp) {
+        self.timelineID = timelineID
         self.revision = revision
         self.time = time
     }
@@ -28,9 +30,10 @@ package struct DivergenceStatus: Sendable, Hashable {
 }
 
 extension DataAgreement: Fielded {
-    package static var blank: DataAgreement { DataAgreement(revision: 0, time: Timestamp(nanoseconds: 0)) }
+    package static var blank: DataAgreement { DataAgreement(timelineID: "", revision: 0, time: Timestamp(nanoseconds: 0)) }
 
     package mutating func fields(_ list: inout Fields) {
+        list.field("timelineID", &self.timelineID, .text, "The timeline that the revision belongs to.", .required)
         list.field("revision", &self.revision, .integer, "The revision that was compared.", .required)
         list.field("time", &self.time, .timestamp, "When it was compared.", .required)
     }
@@ -43,7 +46,7 @@ extension DivergenceStatus: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("member", &self.member, .text, "The name of the member.", .required)
-        list.field("timelineID", &self.timelineID, .text, "The timeline that was being written.", .required)
+        list.field("timelineID", &self.timelineID, .text, "The timeline whose backups are affected.", .required)
         list.field("foundAt", &self.foundAt, .timestamp, "When the difference was confirmed.", .required)
         list.field("lastAgreement", &self.lastAgreement, .object, "When the member last had the same data as the others.")
         list.field("affectsArchive", &self.affectsArchive, .bool, "Whether the archive may have been read from it since.")

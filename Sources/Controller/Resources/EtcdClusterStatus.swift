@@ -141,7 +141,7 @@ public struct BackupStatus: Sendable, Hashable {
     public var archiveLag: ArchiveLag?
     /// Nil where the spec asks for no proofs.
     public var verification: VerificationStatus?
-    /// Nil until the members' data has been compared in this timeline.
+    /// Nil until the members' data has been compared.
     package var lastAgreement: DataAgreement?
     package var divergences: [DivergenceStatus] = []
 

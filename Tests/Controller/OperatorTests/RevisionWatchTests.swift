@@ -80,6 +80,23 @@ struct RevisionWatchTests {
         #expect(await reading.value - start >= .seconds(122))
     }
 
+    @Test("A member that lacks the archived history shows a rollback only if no other member has it", arguments: [1, 3])
+    func rollback(lacking: Int) async throws {
+        let healthy = Self.member(deleting: 1, isOversized: false, Requests())
+        var behind = healthy
+        behind.range = { _ in RangeResponse(header: ResponseHeader(clusterID: 7, memberID: 2, revision: 0)) }
+        var reader = RevisionReader()
+        let endpoints = ["a", "b", "c"]
+        do {
+            let batch = try await reader.read(
+                WatchedCluster(clusterID: 7, timelineID: 1), after: RevisionTail(revision: 1), at: endpoints, clock: TestClock()
+            ) { (endpoints.prefix(lacking).contains($0) ? behind : healthy).connect(to: [$0], timeout: $1) }
+            #expect(lacking == 1 && batch.records.count == 1)
+        } catch let end as TimelineEnd {
+            #expect(lacking == 3 && end.isRollback)
+        }
+    }
+
     @Test("Watches that keep failing back off, until one succeeds")
     func backoff() async throws {
         var (reader, delays) = (RevisionReader(), [Duration]())

@@ -384,7 +384,7 @@ struct Maker {
         status.backup.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
         status.backup.archiveLag = self.maybe { ArchiveLag(revisions: $0.int(), seconds: $0.int()) }
         status.backup.verification = self.maybe { $0.verification() }
-        status.backup.lastAgreement = self.maybe { DataAgreement(revision: $0.int(), time: $0.time()) }
+        status.backup.lastAgreement = self.maybe { DataAgreement(timelineID: $0.text(), revision: $0.int(), time: $0.time()) }
         var divergence = DivergenceStatus(member: self.text(), timelineID: self.text(), foundAt: self.time())
         divergence.lastAgreement = status.backup.lastAgreement
         divergence.affectsArchive = self.pick([false, true])

@@ -8,10 +8,11 @@ internal import YAML
 /// record for as long as those backups exist, so that a restore finds it in the store alone.
 package struct Divergence: Sendable, Hashable {
     package var member: String
-    /// The timeline that was being written when the difference was found.
+    /// A period that spans several timelines has a record for each.
     package var timelineID: String
-    /// The last revision at which all members were seen to agree, and when. 0 and nil if they never were in this timeline.
+    /// The last revision of this timeline at which all members were seen to agree; 0 if there is none.
     package var agreedRevision: Int64 = 0
+    /// When they were last seen to agree; nil if they never were.
     package var agreedAt: Timestamp?
     package var foundAt: Timestamp
     /// Whether the timeline's archive may have been read from the member since then. That applies only to an external cluster:
@@ -25,13 +26,14 @@ package struct Divergence: Sendable, Hashable {
     }
 
     package func affects(_ labels: SnapshotLabels) -> Bool {
-        guard labels.member == self.member, labels.takenAt <= self.foundAt else { return false }
-        return self.agreedAt.map { labels.takenAt >= $0 } ?? (labels.clusterID == self.timelineID)
+        labels.member == self.member && labels.clusterID == self.timelineID
+            && labels.takenAt >= self.agreedAt ?? labels.takenAt && labels.takenAt <= self.foundAt
     }
 
     /// Completes a sentence that names a backup.
     package var explanation: String {
-        let agreement = self.agreedAt.map { "last agreed with it at revision \(self.agreedRevision), at \($0)" }
+        let revision = self.agreedRevision > 0 ? " (revision \(self.agreedRevision))" : ""
+        let agreement = self.agreedAt.map { "last agreed with it at \($0)\(revision)" }
         return "came from \(self.member), whose data differed from the majority's at \(self.foundAt) and "
             + (agreement ?? "was never seen to agree with it")
     }

@@ -95,7 +95,10 @@ extension Timeline {
     fileprivate func mayContinue(_ earlier: Timeline) -> Bool {
         guard let first = self.manifests.first, let last = earlier.manifests.last else { return true }
         // The revisions of a member whose data differed say nothing about the cluster's.
-        if first.labels.divergences.contains(where: { $0.timelineID == earlier.clusterID }) { return true }
+        if first.labels.divergences.contains(where: { $0.timelineID == earlier.clusterID }) {
+            return first.labels.externalClusterID == last.labels.externalClusterID
+                && first.contents.raftIndex >= last.contents.raftIndex
+        }
         let position = HistoryPosition(first.contents)
         return first.labels.externalClusterID == last.labels.externalClusterID
             && !position.isBefore(revision: earlier.lastKnownEntry)

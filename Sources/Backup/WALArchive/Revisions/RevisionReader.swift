@@ -72,13 +72,20 @@ struct RevisionReader: Sendable {
         let endpoint = endpoints[self.memberIndex % endpoints.count]
         // A short timeout leaves a dead member soon, and a longer one suits a slow cluster.
         let timeout = Backoff(base: .seconds(2), cap: .seconds(60)).longestDelay(after: self.failures / endpoints.count + 1)
+        func member(at endpoint: String) -> WatchedMember {
+            WatchedMember(cluster: cluster, connection: connect(endpoint, timeout), timeout: timeout, clock: clock)
+        }
         do {
-            let member = WatchedMember(cluster: cluster, connection: connect(endpoint, timeout), timeout: timeout, clock: clock)
-            let batch = try await self.read(from: member, after: tail)
-            self.failures = 0
-            self.fruitlessWatches = 0
-            self.isConfirmed = true
-            return batch
+            return self.accept(try await self.read(from: member(at: endpoint), after: tail))
+        } catch let end as TimelineEnd where end.isRollback {
+            // If another member has the archived history, the members differ, and only their comparison shows which is right.
+            self.isConfirmed = false
+            for (place, other) in endpoints.enumerated() where other != endpoint {
+                guard let batch = try? await self.read(from: member(at: other), after: tail) else { continue }
+                self.memberIndex = place
+                return self.accept(batch)
+            }
+            throw end
         } catch let error as EtcdError {
             self.failures += 1
             self.memberIndex += 1
@@ -88,6 +95,13 @@ struct RevisionReader: Sendable {
                 ? ". The user in spec.external must be able to read all keys: grant it the root role" : ""
             throw ArchiveError("new revisions cannot be read from \(endpoint): \(error)\(remedy)")
         }
+    }
+
+    private mutating func accept(_ batch: RevisionBatch) -> RevisionBatch {
+        self.failures = 0
+        self.fruitlessWatches = 0
+        self.isConfirmed = true
+        return batch
     }
 
     private mutating func read(from member: WatchedMember, after tail: RevisionTail?) async throws -> RevisionBatch {

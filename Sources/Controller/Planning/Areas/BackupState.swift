@@ -28,7 +28,6 @@ struct BackupState: AreaState {
     mutating func beginTimeline() {
         self.backup.recoveryWindow = nil
         self.backup.lastScheduledTime = nil
-        self.backup.lastAgreement = nil
     }
 }
 

@@ -17,7 +17,7 @@ extension BackupRules {
             return !awaitsTimeline && (!hasBackups || recorded.contains(Divergence(pending)))
         }
         for member in self.differing where !member.wasDiffering { self.addDivergence(of: member, in: timeline) }
-        if hasBackups { self.recordAgreement() }
+        if hasBackups { self.recordAgreement(in: timeline) }
     }
 
     private mutating func addDivergence(of member: MemberView, in timeline: String) {
@@ -36,18 +36,28 @@ extension BackupRules {
             self.jobs[.snapshot] != nil
             || self.input.observed.snapshots?.snapshots.contains(where: { divergence.affects($0.labels) }) != false
         guard self.spec.external != nil || self.spec.backup != nil && affectsSnapshots else { return }
+        // A restore gives a managed cluster new members, but an external cluster keeps its members across a gap.
+        if self.spec.external != nil, let first = pending.lastAgreement?.timelineID {
+            for id in self.catalog.timelines.map(\.clusterID).drop(while: { $0 != first }) where id != timeline {
+                var earlier = pending
+                earlier.timelineID = id
+                earlier.affectsArchive = self.spec.backup?.archive != nil
+                self.state.backup.divergences.append(earlier)
+            }
+        }
         self.state.backup.divergences.append(pending)
     }
 
-    private mutating func recordAgreement() {
+    private mutating func recordAgreement(in timeline: String) {
         guard let comparison = self.memory.data.last, comparison.verdict == .same, comparison.hashes.count > 1,
             let observedAt = comparison.observedAt,
             // One from before a restore, or before the timeline's first snapshot, may be of other data.
-            let first = self.catalog[self.status.currentTimeline]?.snapshots.first, first.labels.takenAt <= observedAt
+            let first = self.catalog[timeline]?.snapshots.first, first.labels.takenAt <= observedAt
         else { return }
-        let agreement = DataAgreement(revision: comparison.revision, time: Timestamp(seconds: observedAt.seconds))
+        let agreement = DataAgreement(
+            timelineID: timeline, revision: comparison.revision, time: Timestamp(seconds: observedAt.seconds))
         // An idle cluster's status is written again only to vouch for a new snapshot.
-        if let last = self.status.backup.lastAgreement, last.revision == agreement.revision,
+        if let last = self.status.backup.lastAgreement, last.timelineID == timeline, last.revision == agreement.revision,
             self.status.backup.lastSnapshot.map({ $0.takenAt < last.time }) ?? true
         {
             return
@@ -92,7 +102,9 @@ extension RuleContext {
 extension Divergence {
     fileprivate init(_ status: DivergenceStatus) {
         self.init(member: status.member, timelineID: status.timelineID, foundAt: status.foundAt)
-        self.agreedRevision = status.lastAgreement?.revision ?? 0
+        if let agreement = status.lastAgreement, agreement.timelineID == status.timelineID {
+            self.agreedRevision = agreement.revision
+        }
         self.agreedAt = status.lastAgreement?.time
         self.affectsArchive = status.affectsArchive
     }

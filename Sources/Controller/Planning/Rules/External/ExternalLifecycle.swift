@@ -52,11 +52,12 @@ extension MembershipRules {
         let (timeline, restored) = (self.status.timelineID, "the cluster was restored or replaced")
         // Only revisions from before this observation's read can be compared with it.
         let stored = self.cluster.status
-        // The revisions that were seen so far may be that member's, so they are not compared.
-        if let divergence = stored.backup.divergences.first(where: { $0.timelineID == timeline }) {
-            return ("the data of \(divergence.member) differs from the majority's", false)
-        }
         let snapshot = stored.backup.lastSnapshot.flatMap { $0.clusterID == timeline ? $0 : nil }
+        // The revisions that were seen so far may be that member's, so only the Raft log can show a rollback too.
+        if let divergence = stored.backup.divergences.first(where: { $0.timelineID == timeline }) {
+            let raftIndex = self.view.leader.flatMap { self.view[$0]?.response?.raftIndex } ?? .max
+            return ("the data of \(divergence.member) differs from the majority's", raftIndex < snapshot?.raftIndex ?? 0)
+        }
         let highest = max(stored.revision, self.input.memory.revision, snapshot?.revision ?? 0)
         let wentBack = "\(restored): its revision went back from \(highest) to \(revision)"
         // If another member still has the revision, it may be only the one that was read whose data differs.
