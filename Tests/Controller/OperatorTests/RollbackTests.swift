@@ -171,6 +171,18 @@ struct RollbackTests {
         #expect(!play.isRaised && !play.events.contains("RollbackDetected"))
     }
 
+    @Test("A member whose data differs does not hide that the Raft log began again", arguments: [UInt64(4), 1000])
+    func divergence(raftIndex: UInt64) {
+        var play = ExternalPlay()
+        let earlier = play.cluster.status.timelineID ?? ""
+        play.cluster.status.backup.divergences = [
+            DivergenceStatus(member: "m2", timelineID: earlier, foundAt: Timestamp(seconds: 1_800_000_150))
+        ]
+        (play.revision, play.raftIndex) = (2, raftIndex)
+        play.run()
+        #expect(play.cluster.status.timelineID != earlier && play.isRaised == (raftIndex == 4))
+    }
+
     @Test("Only the last rollback's ID releases the timelines")
     func twice() {
         var (play, first) = Self.play(after: .emptied)

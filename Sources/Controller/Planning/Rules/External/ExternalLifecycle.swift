@@ -52,17 +52,14 @@ extension MembershipRules {
         let (timeline, restored) = (self.status.timelineID, "the cluster was restored or replaced")
         // Only revisions from before this observation's read can be compared with it.
         let stored = self.cluster.status
+        // The revisions that were seen so far may be that member's, so they are not compared. Its Raft log is everyone's.
+        let divergence = stored.backup.divergences.first { $0.timelineID == timeline }
         let snapshot = stored.backup.lastSnapshot.flatMap { $0.clusterID == timeline ? $0 : nil }
-        // The revisions that were seen so far may be that member's, so only the Raft log can show a rollback too.
-        if let divergence = stored.backup.divergences.first(where: { $0.timelineID == timeline }) {
-            let raftIndex = self.view.leader.flatMap { self.view[$0]?.response?.raftIndex } ?? .max
-            return ("the data of \(divergence.member) differs from the majority's", raftIndex < snapshot?.raftIndex ?? 0)
-        }
         let highest = max(stored.revision, self.input.memory.revision, snapshot?.revision ?? 0)
         let wentBack = "\(restored): its revision went back from \(highest) to \(revision)"
         // If another member still has the revision, it may be only the one that was read whose data differs.
-        if max(revision, self.view.revision) < highest { return (wentBack, true) }
-        let manifest = self.input.observed.snapshots?.snapshots.last { $0.uri == snapshot?.uri }
+        if divergence == nil, max(revision, self.view.revision) < highest { return (wentBack, true) }
+        let manifest = divergence == nil ? self.input.observed.snapshots?.snapshots.last { $0.uri == snapshot?.uri } : nil
         if let snapshot, let leader = self.view.leader.flatMap({ self.view[$0]?.response }) {
             // Only the manifest has the compacted revision. Without it, a bump cannot be told.
             let earlier =
@@ -71,6 +68,7 @@ extension MembershipRules {
             let now = HistoryPosition(revision: leader.header.revision, raftIndex: leader.raftIndex, raftTerm: leader.raftTerm)
             if let evidence = now.discontinuity(since: earlier) { return ("\(restored): \(evidence)", true) }
         }
+        if let divergence { return ("the data of \(divergence.member) differs from the majority's", false) }
         // This comes after the evidence above, because the archive cannot tell a compaction from a restore with a bump.
         if let end = self.input.observed.archive?.timelineEnd, String(end.timelineID, radix: 16) == timeline {
             return (end.message, end.isRollback)
