@@ -142,7 +142,11 @@ public final class LogArchiver {
             }
             // It may have been continued since it was looked at.
             guard location != live, try self.archives.locations().contains(location) else { return }
-            try ArchivesElsewhere(root: self.root, disk: self.disk).add([location])
+            do { try ArchivesElsewhere(root: self.root, disk: self.disk).add([location]) } catch {
+                // On a volume without room for even an empty file, this makes some for the next attempt.
+                try self.archives.directory(location).prune(through: index)
+                throw error
+            }
             try self.archives.sweep()
             try self.archives.retire(location)
             try self.archives.sweep()
