@@ -94,9 +94,14 @@ extension MembershipRules {
                 until: "quorum is back, or deletionPolicy is Retain or Delete")
             return self.startMembers() ?? self.wait("Waiting for quorum to take the final snapshot.", for: .seconds(1))
         }
-        guard let leader = self.view.leader, let endpoint = self.view[leader]?.endpoint else { return self.wait("No leader.") }
+        // The members' data is deleted afterwards, so this must not come from one whose data differs.
+        let differing = self.differing
+        let sources = self.view.voters.filter { $0.isHealthy && !differing.contains($0) }
+        guard let source = sources.first(where: { $0.name == self.view.leader }) ?? sources.first,
+            let endpoint = source.endpoint
+        else { return self.wait("No healthy member has the majority's data.") }
         let next = Action.takeSnapshot(
-            name: self.finalSnapshotName(at: self.now), labels: self.snapshotLabels(member: leader), endpoint: endpoint)
+            name: self.finalSnapshotName(at: self.now), labels: self.snapshotLabels(member: source.name), endpoint: endpoint)
         return self.act(self.jobs[.snapshot]?.action ?? next, why: "deletionPolicy is SnapshotThenDelete.")
     }
 
