@@ -88,7 +88,8 @@ extension MembershipRules {
         }
         // Older Kubernetes versions delete a namespace's PVCs and Services with its pods, so members drop out of DNS while they
         // still vote. They are about to stop, so a leader is enough to try: etcd refuses a removal that would cost the quorum.
-        let isLastChance = self.view.membershipKnown && self.view.leader != nil && new.allSatisfy(\.isLost)
+        let isLastChance =
+            self.view.membershipKnown && old.contains { $0.response?.leader ?? 0 != 0 } && new.allSatisfy(\.isLost)
         return self.view.isQuorate || isLastChance ? nil : "it has no quorum"
     }
 
@@ -98,7 +99,11 @@ extension MembershipRules {
         guard let next = ranked.first ?? new.first, let id = next.entry?.id else { return self.wait("No member list.") }
         // With an old leader, the removals continue even if the new members become unreachable.
         let hasOldHeir = old.contains { $0.isAdopted && $0.isHealthy && !self.differing.contains($0) }
-        if let leader = new.first(where: { $0.name == self.view.leader }), hasOldHeir || leader == next,
+        // etcd can also remove its leader, at the cost of an election.
+        let hasTransferFailed = self.memory.history.entries.values.contains {
+            $0.action.id.kind == .moveLeader && ($0.failure != nil || $0.isSuspended)
+        }
+        if !hasTransferFailed, let leader = new.first(where: { $0.name == self.view.leader }), hasOldHeir || leader == next,
             let result = self.moveLeaderAway(from: leader)
         {
             return result
