@@ -92,6 +92,11 @@ package struct RuleContext<State> {
         return RuleResult(action: action, why: why, requeueAfter: .zero)
     }
 
+    /// For a rule that has seen the effect of the earlier attempts, and asks for the action because of a new fault.
+    mutating func forgetSuccessfulAttempts(at action: Action) {
+        if self.memory.history[action]?.failure == nil { self.all.memory.history.entries[action.historyID] = nil }
+    }
+
     /// Keeps the earlier attempts at an action from being forgotten.
     mutating func markWanted(_ action: Action) {
         let now = self.now

@@ -62,6 +62,11 @@ extension MaintenanceRules {
             // One that is not full yet would soon raise the next alarm. It gets one attempt.
             full.contains(member) || self.isWorthDefragmenting(member)
         }
+        // The disk may have room for a defragmented copy only once the history is gone.
+        let keepsFailing = full.contains { member in
+            self.memory.history[member.defragmentation].map { $0.failure != nil && $0.attempts >= 3 } ?? false
+        }
+        if keepsFailing, self.memory.compaction.map({ $0.time < self.alarmSince }) ?? true { return self.compactEverything() }
         if !staysFull, let next, let endpoint = next.endpoint {
             self.enterStep(.defragment)
             return self.defragment(

@@ -111,6 +111,8 @@ extension MembershipRules {
         where member.isRunning && !member.isUnreachable && self.longSilence(of: member)?.isAfterStart == false {
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             let action = Action.restart(member: start, changes: "because it is unresponsive", grace: .seconds(5))
+            // The member has responded since its last restart, so that one helped and must not count against this one.
+            self.forgetSuccessfulAttempts(at: action)
             let why = "There is no quorum, and \(member.name) does not respond."
             if let turn = self.act(action, why: why, yielding: true) { return turn }
         }
