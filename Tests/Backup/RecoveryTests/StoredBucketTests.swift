@@ -91,6 +91,31 @@ import WALArchive
             accepted.clusterOfBackups == later && accepted.omitted == [] && accepted.notes.contains { $0.contains(earlier) })
     }
 
+    @Test("A store that records a divergence and an accepted rollback is verified, and distrusts only that member's period")
+    func divergenceAndRollback() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("e64fa0d", in: directory)
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://backups", disk: reader))
+        #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        let catalog = CatalogReader(source, disk: reader).catalog
+        let (timelines, divergence) = (catalog.timelines.map(\.clusterID), try #require(source.snapshots.divergences.first))
+        try #require(timelines.count == 3 && divergence.timelineID == timelines[0] && divergence.affectsArchive)
+        #expect(catalog.lastRollback()?.id == timelines[2] && catalog.lastRollback()?.isAccepted == true)
+        func restore(_ target: RestoreTarget, from timeline: String? = nil, anyway: Bool = false) throws -> RestoreReport {
+            var request = RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out", target: target)
+            request.timeline = timeline
+            request.allowsDamagedLog = anyway
+            return try Restore.resolve(request, disk: reader)
+        }
+        #expect(try restore(.latest).clusterOfBackups == timelines[2])
+        #expect(try restore(.latest, from: timelines[1]).revision == catalog.timelines[1].lastKnownEntry)
+        let time = divergence.foundAt - .seconds(8)
+        let error = #expect(throws: RecoveryError.self) { try restore(.time(time)) }
+        #expect(error?.what.contains("came from \(divergence.member)") == true)
+        #expect(try restore(.time(time), anyway: true).omitted.contains { $0.contains("came from \(divergence.member)") })
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()
