@@ -145,7 +145,7 @@ package enum BackupAccount {
     // MARK: What can be restored
 
     private static func addTimes(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
-        let windows = catalog.timelines.flatMap(\.windows)
+        let windows = catalog.timelines.flatMap(builder.trustedWindows)
         for window in windows {
             // People type whole seconds.
             let earliest = Timestamp(seconds: (window.lowerBound - .nanoseconds(1)).seconds + 1)
