@@ -1319,6 +1319,11 @@ spec:
                         pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
                         description: How far the WAL archive may lag behind the cluster before a condition reports it.
                         default: 5s
+                      spoolLimit:
+                        x-kubernetes-int-or-string: true
+                        pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
+                        description: "How much WAL may wait on the controller's host to be uploaded. At this size, archiving pauses."
+                        default: 2Gi
                     description: Enables the WAL archive, for point-in-time recovery.
                   verification:
                     type: object
@@ -1524,6 +1529,10 @@ spec:
                             type: string
                             description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
                         description: The point in time to restore. Set one of its fields; the default is latest.
+                      timeline:
+                        type: string
+                        pattern: "^[0-9a-f]{1,16}$"
+                        description: The ID of the timeline to restore from. Required if the backups have a rollback that was not accepted.
                       allowDamagedLog:
                         type: boolean
                         description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.
@@ -1693,9 +1702,19 @@ spec:
                         description: The key in the Secret that holds the password.
                         default: password
                     description: "On Kubernetes, instead of passwordFile: a Secret with the password."
+                  metricsURLs:
+                    type: array
+                    items:
+                      type: string
+                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
+                    description: "Each member's --listen-metrics-urls, without a path, if the client URLs do not serve /metrics."
+                  quota:
+                    x-kubernetes-int-or-string: true
+                    pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
+                    description: The --quota-backend-bytes of members that do not report it. It does not change their quota.
                   clearNoSpace:
                     type: boolean
-                    description: After a NOSPACE alarm, compact all history, defragment every member and clear the alarm.
+                    description: After a NOSPACE alarm, defragment, compact all history if that is not enough, and clear the alarm.
                     default: false
                 description: A cluster that something else runs, which is backed up and monitored through its client API.
               paused:
@@ -1727,6 +1746,9 @@ spec:
               timelineID:
                 type: string
                 description: For an external cluster, the ID that its new backups are stored under.
+              rollbackID:
+                type: string
+                description: For an external cluster, the ID of a rollback that is yet to be accepted.
               token:
                 type: string
                 description: The current initial cluster token.
@@ -2033,6 +2055,67 @@ spec:
                               description: Damage in the WAL archive after the snapshot.
                         description: The last verification of each snapshot, the most recent last.
                     description: Which snapshots were verified, and how.
+                  lastAgreement:
+                    type: object
+                    required:
+                    - timelineID
+                    - revision
+                    - time
+                    properties:
+                      timelineID:
+                        type: string
+                        description: The timeline that the revision belongs to.
+                      revision:
+                        type: integer
+                        format: int64
+                        description: The revision that was compared.
+                      time:
+                        type: string
+                        format: date-time
+                        description: When it was compared.
+                    description: When all members were last seen to have the same data.
+                  divergences:
+                    type: array
+                    items:
+                      type: object
+                      required:
+                      - member
+                      - timelineID
+                      - foundAt
+                      properties:
+                        member:
+                          type: string
+                          description: The name of the member.
+                        timelineID:
+                          type: string
+                          description: The timeline whose backups are affected.
+                        foundAt:
+                          type: string
+                          format: date-time
+                          description: When the difference was confirmed.
+                        lastAgreement:
+                          type: object
+                          required:
+                          - timelineID
+                          - revision
+                          - time
+                          properties:
+                            timelineID:
+                              type: string
+                              description: The timeline that the revision belongs to.
+                            revision:
+                              type: integer
+                              format: int64
+                              description: The revision that was compared.
+                            time:
+                              type: string
+                              format: date-time
+                              description: When it was compared.
+                          description: When the member last had the same data as the others.
+                        affectsArchive:
+                          type: boolean
+                          description: Whether the archive may have been read from it since.
+                    description: Members whose data differed, until a snapshot records which backups came from them.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object

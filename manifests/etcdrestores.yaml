@@ -78,6 +78,10 @@ spec:
                     type: string
                     description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
                 description: The point in time to restore. Set one of its fields; the default is latest.
+              timeline:
+                type: string
+                pattern: "^[0-9a-f]{1,16}$"
+                description: The ID of the timeline to restore from. Required if the backups have a rollback that was not accepted.
               allowDamagedLog:
                 type: boolean
                 description: Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a restore is refused.

@@ -467,6 +467,7 @@ struct Maker {
         restore.spec.source.target = self.target()
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
+        if !restore.spec.source.isUndo { restore.spec.source.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) } }
         restore.spec.source.requestID = self.maybe { $0.text() }
         restore.spec.approved = self.pick([true, false])
         restore.spec.expires = self.maybe { $0.time() }

@@ -105,8 +105,8 @@ import YAML
         let refused = ["spec.bootstrap.adopt.authority.caFile"]
         // In comments, so that the examples for external clusters can be applied as they are.
         let optional = [
-            "user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "metricsURLs", "quota",
-            "clearNoSpace",
+            "user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "metricsURLs",
+            "metricsURLs[]", "quota", "clearNoSpace",
         ].map { "spec.external.\($0)" }
         let missing = all.subtracting(shown).subtracting(targets).subtracting(ofPods).subtracting(refused + optional)
         #expect(missing.isEmpty, "\(missing.sorted())")

@@ -205,6 +205,14 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A snapshot is damaged: the cluster cannot be restored from it."
       description: "Take another snapshot, and check the backup store's disk. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#backupverified"
+  - alert: EtcdRolledBack
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='RollbackDetected',status='true'}) == 1"
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The cluster was restored or replaced, and may lack data that its earlier backups have."
+      description: "Restore the earlier timeline, or accept the rollback as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#rollbackdetected"
   - alert: EtcdBackupUnverified
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='unknown'}) == 1"
     for: 1500m

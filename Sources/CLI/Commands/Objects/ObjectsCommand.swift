@@ -164,7 +164,7 @@ struct ObjectsCommand: ParsableCommand {
                 Examples:
                   quorate objects undelete namespace/shop
                   quorate objects undelete crd/zones.example.com --since 7d
-                  quorate objects undelete apiservice/v1beta1.metrics.k8s.io --skip-check backend
+                  quorate objects undelete apiservice/v1.example.com --skip-check backend
                   quorate objects undelete sts/db -n shop --cluster control-plane --approve
                 """)
 

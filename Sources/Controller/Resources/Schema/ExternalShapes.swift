@@ -35,12 +35,12 @@ extension ExternalSpec: Fielded {
         )
         list.field(
             "metricsURLs", &self.metricsURLs, .list(of: .endpoint),
-            "etcd's --listen-metrics-urls, without a path, if the client URLs do not serve /metrics. One for each member.",
+            "Each member's --listen-metrics-urls, without a path, if the client URLs do not serve /metrics.",
             isOmitted: self.metricsURLs.isEmpty)
         list.rule("metricsURLs", message: self.metricsURLs.count <= 32 ? nil : "give at most 32 URLs")
         list.field(
             "quota", &self.quota, .quantity(Self.quotaRange),
-            "etcd's --quota-backend-bytes, for members that do not report it. It does not change their quota.")
+            "The --quota-backend-bytes of members that do not report it. It does not change their quota.")
         list.field(
             "clearNoSpace", &self.clearNoSpace, .bool,
             "After a NOSPACE alarm, defragment, compact all history if that is not enough, and clear the alarm.",
