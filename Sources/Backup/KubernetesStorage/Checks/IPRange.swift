@@ -21,6 +21,13 @@ struct IPRange: Sendable, Hashable {
 
     func overlaps(_ other: IPRange) -> Bool { self.isIPv6 == other.isIPv6 && self.addresses.overlaps(other.addresses) }
 
+    /// Whether a Service can have an address of this block. The first is reserved, as is the broadcast address of IPv4.
+    func canAllocate(_ address: IPRange) -> Bool {
+        let value = address.addresses.lowerBound
+        return self.overlaps(address) && value != self.addresses.lowerBound
+            && (self.isIPv6 || value != self.addresses.upperBound)
+    }
+
     private static func ipv4(_ text: Substring) -> UInt128? {
         let bytes = text.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
         guard bytes.count == 4, !bytes.contains(nil) else { return nil }

@@ -37,17 +37,18 @@ extension ObjectCheck {
         listing.nameSuffix = ".\(resource.group)"
         return [.list(listing)]
     } _: { write, cluster in
-        cluster.allocationConflict(with: write.object)
+        cluster.allocationConflict(of: write)
     }
 
     /// Ready endpoints are not required, because an operator often cannot start without its CRD.
     static let conversionWebhook = ObjectCheck("conversion-webhook", for: Self.definitionKinds) { write in
-        write.object.backends.map(ObjectLookup.object)
+        write.object.backends.map { .object($0.service) }
     } _: { write, cluster in
-        guard write.addsContent, let service = write.object.backends.first, !write.pending.contains(service),
-            cluster.objects[service]?.isTerminating != false
+        guard write.addsContent, let backend = write.object.backends.first, !write.pending.contains(backend.service),
+            let problem = cluster.serviceProblem(of: backend)
         else { return nil }
-        return "its conversion webhook \(service.argument) is deleted, so its resources could not be listed. Restore that first"
+        return "its conversion webhook \(backend.service.argument) \(problem), so its resources could not be listed. "
+            + "Restore that first"
     }
 }
 

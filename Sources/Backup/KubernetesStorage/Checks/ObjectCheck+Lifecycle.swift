@@ -1,6 +1,4 @@
-internal import YAML
-
-/// Checks that an object is not deleted again, and that a revert does not undo a one-way change.
+/// Checks that an object is not deleted again.
 extension ObjectCheck {
     /// Admission rejects new objects in a namespace or CRD that is missing or terminating.
     static let container = ObjectCheck("container") { write in
@@ -20,26 +18,5 @@ extension ObjectCheck {
         else { return nil }
         let cause = owners.isEmpty ? "was deleted before it: undelete that instead" : "is gone, terminating or re-created"
         return "its owner \(first.kind.lowercased())/\(first.name) \(cause)"
-    }
-
-    /// Fields that are set once or only grow, and on which something outside etcd has acted.
-    static let immutableField = ObjectCheck("immutable-field") { write, _ in
-        guard let (earlier, current) = write.versions else { return nil }
-        let paths: [String] =
-            switch write.object.key.resource.kind {
-            case "Node": ["spec.podCIDR", "spec.podCIDRs", "spec.providerID"]
-            case "Pod": ["spec.nodeName"]
-            case "PersistentVolume": ["spec.capacity.storage"]
-            case "PersistentVolumeClaim": ["spec.resources.requests.storage"]
-            case "ResourceClaim": ["status.allocation"]
-            case "Job": ["status.completionTime"]
-            case "Secret", "ConfigMap": current["immutable"]?.bool == true ? ["immutable", "data", "binaryData"] : []
-            default: []
-            }
-        let changed = paths.first { text in
-            let path = text.split(separator: ".").map(String.init)
-            return current[path: path] != nil && current[path: path] != earlier[path: path]
-        }
-        return changed.map { "its field \($0) has changed since, and Kubernetes does not support changing it back" }
     }
 }

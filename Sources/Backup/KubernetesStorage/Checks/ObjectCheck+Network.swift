@@ -7,7 +7,8 @@ extension ObjectCheck {
         let ranges = cluster.all(.serviceCIDRs)
         guard write.addsContent, !ranges.isEmpty, ranges.allSatisfy({ $0.metadata != nil }) else { return nil }
         let usable = ranges.filter { !$0.isTerminating }.flatMap(\.addresses)
-        return write.object.addresses.first { !usable.contains(where: $0.overlaps) }.map {
+        let added = write.object.addresses.filter { cluster.replaced(by: write)?.addresses.contains($0) != true }
+        return added.first { address in !usable.contains { $0.canAllocate(address) } }.map {
             "its cluster IP \($0.text) is in no ServiceCIDR. Apply the output of `objects get --for-apply`"
         }
     }
@@ -16,7 +17,7 @@ extension ObjectCheck {
     static let podCIDR = ObjectCheck("pod-cidr", for: ["Node"]) { write in
         write.object.addresses.isEmpty ? [] : [.list(ObjectListing(.nodes, beside: write.object.key))]
     } _: { write, cluster in
-        for range in write.object.addresses {
+        for range in write.object.addresses where cluster.replaced(by: write)?.addresses.contains(range) != true {
             let others = cluster.all(.nodes).filter {
                 $0.key != write.object.key && $0.addresses.contains(where: range.overlaps)
             }
@@ -31,17 +32,16 @@ extension ObjectCheck {
     static let backend = ObjectCheck(
         "backend", for: ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "APIService"]
     ) { write in
-        write.object.backends.flatMap { service -> [ObjectLookup] in
+        write.object.backends.map(\.service).flatMap { service -> [ObjectLookup] in
             var slices = ObjectListing(.endpointSlices, beside: service)
             slices.namespace = service.namespace
             return [.object(service), .object(service.sibling(.endpoints)), .list(slices)]
         }
     } _: { write, cluster in
-        for service in write.object.backends {
-            let isDeleted = cluster.objects[service]?.isTerminating != false
-            guard isDeleted || !cluster.mayRespond(service) else { continue }
-            return
-                "its backend \(service.argument) \(isDeleted ? "is deleted" : "has no ready endpoints"), so the API requests "
+        for backend in write.object.backends {
+            let problem = cluster.serviceProblem(of: backend)
+            guard problem != nil || !cluster.mayRespond(backend.service) else { continue }
+            return "its backend \(backend.service.argument) \(problem ?? "has no ready endpoints"), so the API requests "
                 + "that depend on it would fail. Repeat the command once the backend is ready"
         }
         return nil
@@ -49,6 +49,13 @@ extension ObjectCheck {
 }
 
 extension CurrentObjects {
+    /// Why kube-apiserver cannot resolve a backend, whatever its endpoints are, as a predicate.
+    func serviceProblem(of backend: ObjectSummary.Backend) -> String? {
+        guard let service = self.objects[backend.service], !service.isTerminating else { return "is deleted" }
+        guard case .service(let ports)? = service.details, !ports.contains(backend.port) else { return nil }
+        return "has no port \(backend.port)"
+    }
+
     /// False if the Service is known to have no ready endpoint. Endpoints that are only being restored do not count.
     fileprivate func mayRespond(_ service: StorageKey) -> Bool {
         if self.objects[service]?.details == .externalNameService { return true }

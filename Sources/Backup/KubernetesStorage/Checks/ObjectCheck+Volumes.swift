@@ -22,10 +22,16 @@ extension ObjectCheck {
         guard let found = cluster.objects[key] else {
             return "its volume \(key.name) was deleted. \(consequence). If the data survived, undelete \(key.argument)"
         }
-        guard case .volume(let volume)? = found.details, volume.claim != nil || volume.claimUID != nil,
-            !volume.refers(to: write.object)
-        else { return nil }
-        return "its volume \(key.name) now belongs to another claim. \(consequence)"
+        guard case .volume(let volume)? = found.details, volume.claim != nil || volume.claimUID != nil else {
+            return nil
+        }
+        guard volume.refers(to: write.object) else {
+            return "its volume \(key.name) now belongs to another claim. \(consequence)"
+        }
+        // A reservation by name is enough for a new claim. For one that was bound, the volume controller compares only the UID.
+        guard volume.claimUID == nil, case .claim(_, wasBound: true)? = write.object.details else { return nil }
+        return "its volume \(key.name) is reserved for a new claim of that name, so this one would be Lost. "
+            + "Remove the volume's spec.claimRef, and repeat the command"
     }
 
     /// Deleting one detaches the volume, which may be attached to another node by now.

@@ -47,7 +47,7 @@ package struct ObjectCheck: Sendable {
         ObjectCheck(name, for: [resource.kind ?? ""]) { write in
             write.object.allocations.isEmpty ? [] : [.list(ObjectListing(resource, beside: write.object.key))]
         } _: { write, cluster in
-            cluster.allocationConflict(with: write.object)
+            cluster.allocationConflict(of: write)
         }
     }
 }

@@ -58,10 +58,14 @@ package struct CurrentObjects: Sendable {
         self.formats[ObjectListing(key.resource, beside: key)]?[format]
     }
 
-    /// Names the first of an object's allocations that another object holds.
-    func allocationConflict(with object: ObjectSummary) -> String? {
-        for allocation in object.allocations {
-            let others = self.holders[allocation, default: []].filter { $0 != object.key }
+    /// The version that a revert replaces. Keeping its addresses and allocations adds no conflict.
+    func replaced(by write: ProposedWrite) -> ObjectSummary? { write.kind == .revert ? self.objects[write.object.key] : nil }
+
+    /// Names the first allocation that a write takes and another object holds.
+    func allocationConflict(of write: ProposedWrite) -> String? {
+        let kept = Set(self.replaced(by: write)?.allocations ?? [])
+        for allocation in write.object.allocations where !kept.contains(allocation) {
+            let others = self.holders[allocation, default: []].filter { $0 != write.object.key }
             if let holder = others.map(\.argument).min() { return "its \(allocation) now belongs to \(holder)" }
         }
         return nil

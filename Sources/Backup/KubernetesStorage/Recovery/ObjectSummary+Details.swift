@@ -5,7 +5,9 @@ extension ObjectSummary {
     /// Facts that only one kind has.
     enum Details: Sendable, Hashable {
         case externalNameService
-        case claim(volume: String)
+        /// A Service of any other type.
+        case service(ports: [Int128])
+        case claim(volume: String, wasBound: Bool)
         case volume(Volume)
         case definition(Definition)
         case namespace(hasFinalizers: Bool)
@@ -14,6 +16,12 @@ extension ObjectSummary {
         case job(isFinished: Bool, hasTTL: Bool)
         /// A webhook configuration that rejects requests if a URL does not respond.
         case webhookWithURL
+    }
+
+    /// A port of a Service that kube-apiserver calls.
+    struct Backend: Sendable, Hashable {
+        var service: StorageKey
+        var port: Int128
     }
 
     /// The binding and the reclaim policy of a PersistentVolume.
@@ -58,7 +66,7 @@ extension ObjectSummary {
         "Endpoints": { $0.readEndpoints($1) },
         "EndpointSlice": { $0.readEndpointSlice($1) },
         "PersistentVolume": { $0.readVolume($1) },
-        "PersistentVolumeClaim": { $0.details = $1["spec"]?["volumeName"]?.string.map { .claim(volume: $0) } },
+        "PersistentVolumeClaim": { $0.readClaim($1) },
         "CustomResourceDefinition": { $0.readDefinition($1) },
         "Namespace": { $0.details = .namespace(hasFinalizers: $1["spec"]?["finalizers"]?[0] != nil) },
         "Job": { $0.readJob($1) },
@@ -78,7 +86,8 @@ extension ObjectSummary {
     }
 
     private mutating func addBackend(_ reference: Node?) {
-        if let service = self.target(of: reference, .services) { self.backends.append(service) }
+        guard let service = self.target(of: reference, .services) else { return }
+        self.backends.append(Backend(service: service, port: reference?["port"]?.int ?? 443))
     }
 
     private mutating func readService(_ object: Node) {
@@ -88,7 +97,8 @@ extension ObjectSummary {
         self.addresses = addresses.compactMap(IPRange.init)
         self.allocations = self.addresses.map { "cluster IP \($0.text)" }
         self.allocations += ports.compactMap { $0?.int }.filter { $0 != 0 }.map { "node port \($0)" }
-        if spec["type"]?.string == "ExternalName" { self.details = .externalNameService }
+        let servicePorts = (spec["ports"]?.sequence ?? []).compactMap { $0["port"]?.int }
+        self.details = spec["type"]?.string == "ExternalName" ? .externalNameService : .service(ports: servicePorts)
     }
 
     private mutating func readNode(_ object: Node) {
@@ -109,6 +119,11 @@ extension ObjectSummary {
             service: labels?["kubernetes.io/service-name"]?.string,
             isReady: (object["endpoints"]?.sequence ?? []).contains { $0["conditions"]?["ready"]?.bool != false },
             isManaged: labels?["endpointslice.kubernetes.io/managed-by"]?.string?.hasSuffix("-controller.k8s.io") == true)
+    }
+
+    private mutating func readClaim(_ object: Node) {
+        let wasBound = object[path: ["metadata", "annotations", "pv.kubernetes.io/bind-completed"]] != nil
+        self.details = object["spec"]?["volumeName"]?.string.map { .claim(volume: $0, wasBound: wasBound) }
     }
 
     private mutating func readVolume(_ object: Node) {
@@ -139,6 +154,7 @@ extension ObjectSummary {
             guard let name = object["status"]?["acceptedNames"]?[field]?.string, !name.isEmpty else { continue }
             self.allocations.append("\(noun) \(name).\(group)")
         }
+        self.allocations += Self.strings(object["status"]?["acceptedNames"]?["shortNames"]).map { "name \($0).\(group)" }
         // With one version there is nothing to convert.
         if versions.count > 1 { self.addBackend(spec[path: ["conversion", "webhook", "clientConfig", "service"]]) }
     }
@@ -160,6 +176,8 @@ extension ObjectSummary {
 
     private mutating func readWebhooks(_ object: Node) {
         for webhook in object["webhooks"]?.sequence ?? [] where webhook["failurePolicy"]?.string != "Ignore" {
+            // A webhook without rules is never called. Some controllers add the rules once they run.
+            guard webhook["rules"]?[0] != nil else { continue }
             self.addBackend(webhook["clientConfig"]?["service"])
             if webhook["clientConfig"]?["url"]?.string != nil { self.details = .webhookWithURL }
         }

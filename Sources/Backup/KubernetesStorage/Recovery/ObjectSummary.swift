@@ -16,7 +16,7 @@ package struct ObjectSummary: Sendable, Hashable {
     /// A Service's cluster IPs, a Node's pod CIDRs, or the ranges of a ServiceCIDR.
     var addresses: [IPRange] = []
     /// The Services that kube-apiserver must reach in order to serve requests.
-    var backends: [StorageKey] = []
+    var backends: [Backend] = []
     /// The end of a value without readable metadata. It identifies a ciphertext, because each has its own nonce.
     private var fingerprint: [UInt8] = []
 
@@ -53,7 +53,7 @@ package struct ObjectSummary: Sendable, Hashable {
 
     /// For a PersistentVolumeClaim: the volume that it names.
     var volumeKey: StorageKey? {
-        guard case .claim(let volume)? = self.details, !volume.isEmpty else { return nil }
+        guard case .claim(let volume, _)? = self.details, !volume.isEmpty else { return nil }
         return StorageKey(root: self.key.root, resource: .volumes, namespace: "", name: volume)
     }
 

@@ -61,6 +61,7 @@ struct ObjectCheckTests {
     private static let definitions = "apiextensions.k8s.io/customresourcedefinitions"
     private static let zones = "\(Self.definitions)/zones.example.com"
     private static let service = "service: {namespace: shop, name: hook}"
+    private static let webhook = "rules: [{resources: [pods]}], clientConfig: {\(Self.service)}"
     private static let plaintext = #"{"apiVersion":"v1","kind":"Secret","metadata":{"uid":"a"}}"#
     private static let twoVersions = "scope: Namespaced, versions: [{name: v1}, {name: v2}]"
 
@@ -117,6 +118,16 @@ struct ObjectCheckTests {
                 "conversion-webhook", Self.zones,
                 "spec: {\(Self.twoVersions), conversion: {webhook: {clientConfig: {\(Self.service)}}}}",
                 other: "services/specs/shop/hook", changed: nil),
+            .needing(
+                "conversion-webhook", "\(Self.definitions)/ports.example.com",
+                "spec: {\(Self.twoVersions), conversion: {webhook: {clientConfig: {\(Self.service)}}}}",
+                other: "services/specs/shop/hook", "spec: {ports: [{port: 443}]}", changed: "spec: {ports: [{port: 8443}]}"),
+            Conflict("crd-names", "\(Self.definitions)/shorts.example.com") { cluster, path in
+                try await cluster.put(path, "spec: {versions: []}, status: {acceptedNames: {shortNames: [area]}}")
+            } after: { cluster in
+                try await cluster.put(
+                    "\(Self.definitions)/areas.example.com", "spec: {versions: []}, status: {acceptedNames: {singular: area}}")
+            },
         ]
 
     private static let allocations: [Conflict] = [
@@ -124,6 +135,13 @@ struct ObjectCheckTests {
             "volume-binding", "persistentvolumeclaims/shop/data", "spec: {volumeName: v}", other: "persistentvolumes/v",
             "spec: {claimRef: {namespace: shop, name: data}}",
             changed: "spec: {claimRef: {namespace: shop, name: data, uid: x}}"),
+        .needing(
+            "volume-binding", "persistentvolumeclaims/shop/bound",
+            "metadata: {annotations: {pv.kubernetes.io/bind-completed: 'yes'}}, spec: {volumeName: v}",
+            other: "persistentvolumes/v", "spec: {}", changed: "spec: {claimRef: {namespace: shop, name: bound}}"),
+        .needing(
+            "service-cidr", "services/specs/shop/broadcast", "spec: {clusterIPs: [10.0.0.255]}", other: "servicecidrs/a",
+            "spec: {cidrs: [10.0.0.0/16]}", changed: "spec: {cidrs: [10.0.0.0/24]}"),
         .taken("volume-handle", "persistentvolumes/v", "spec: {csi: {driver: d, volumeHandle: h}}"),
         .taken("service-allocation", "services/specs/shop/ip", "spec: {clusterIPs: [10.0.0.7]}"),
         .taken("service-allocation", "services/specs/shop/port", "spec: {ports: [{nodePort: 30080}]}"),
@@ -141,11 +159,15 @@ struct ObjectCheckTests {
 
     private static let backends: [Conflict] = [
         .needing(
-            "backend", "validatingwebhookconfigurations/a", "webhooks: [{clientConfig: {\(Self.service)}}]",
+            "backend", "validatingwebhookconfigurations/a", "webhooks: [{\(Self.webhook)}]",
             other: "services/specs/shop/hook", changed: nil),
         .needing(
-            "backend", "mutatingwebhookconfigurations/a", "webhooks: [{failurePolicy: Fail, clientConfig: {\(Self.service)}}]",
+            "backend", "mutatingwebhookconfigurations/a", "webhooks: [{failurePolicy: Fail, \(Self.webhook)}]",
             other: "services/endpoints/shop/hook", "subsets: [{addresses: [{ip: 10.1.0.1}]}]", changed: "subsets: []"),
+        .needing(
+            "backend", "apiregistration.k8s.io/apiservices/v2.example.com",
+            "spec: {service: {namespace: shop, name: hook, port: 8443}}", other: "services/specs/shop/hook",
+            "spec: {ports: [{port: 8443}]}", changed: "spec: {ports: [{port: 443}]}"),
         Conflict("backend", "apiregistration.k8s.io/apiservices/v1.example.com") { cluster, path in
             try await cluster.put("services/specs/shop/hook")
             try await cluster.put(
@@ -194,7 +216,8 @@ struct ObjectCheckTests {
         try await ObjectCluster.run { cluster in
             let shared = "spec: {accessModes: [ReadWriteMany], csi: {driver: d, volumeHandle: h}}"
             let objects = [
-                "validatingwebhookconfigurations/a": "webhooks: [{failurePolicy: Ignore, clientConfig: {\(Self.service)}}]",
+                "validatingwebhookconfigurations/a": "webhooks: [{failurePolicy: Ignore, \(Self.webhook)}]",
+                "validatingwebhookconfigurations/no-rules": "webhooks: [{clientConfig: {\(Self.service)}}]",
                 "apiregistration.k8s.io/apiservices/v1.apps": "spec: {}", "persistentvolumes/a": shared,
                 "minions/a": "spec: {podCIDRs: [10.244.1.0/24, 'fd00:0:0:1::/64']}", "secrets/shop/a": "",
             ]
@@ -216,7 +239,7 @@ struct ObjectCheckTests {
             try await cluster.put("namespaces/shop")
             try await cluster.put("services/specs/shop/hook")
             try await cluster.put("services/endpoints/shop/hook", "subsets: [{addresses: [{ip: 10.1.0.1}]}]")
-            try await cluster.put("validatingwebhookconfigurations/a", "webhooks: [{clientConfig: {\(Self.service)}}]")
+            try await cluster.put("validatingwebhookconfigurations/a", "webhooks: [{\(Self.webhook)}]")
             try await cluster.put("configmaps/shop/owned", owners: ["validatingwebhookconfigurations/a"])
             try await cluster.put("configmaps/shop/going", terminating: true)
             try await cluster.put("volumeattachments/a")
@@ -262,6 +285,19 @@ struct ObjectCheckTests {
         ],
         ["immutable-field", "minions/a", "spec: {}", "spec: {podCIDR: 10.244.1.0/24}"],
         ["immutable-field", "pods/shop/a", "spec: {}", "spec: {nodeName: a}"],
+        ["immutable-field", "minions/detached", "status: {volumesAttached: [{name: a}]}", "status: {}"],
+        ["immutable-field", "minions/mounted", "status: {}", "status: {volumesInUse: [a]}"],
+        ["immutable-field", "pods/shop/ended", "status: {phase: Running}", "status: {phase: Failed}"],
+        ["immutable-field", "pods/shop/debugged", "spec: {}", "spec: {ephemeralContainers: [{name: a}]}"],
+        ["immutable-field", "jobs/shop/failed", "status: {}", "status: {conditions: [{type: Failed, status: 'True'}]}"],
+        ["immutable-field", "jobs/shop/running", "status: {succeeded: 1}", "status: {succeeded: 2}"],
+        ["immutable-field", "leases/shop/a", "spec: {holderIdentity: a}", "spec: {holderIdentity: b}"],
+        ["immutable-field", "resourceclaims/shop/a", "status: {reservedFor: [{uid: a}]}", "status: {reservedFor: [{uid: b}]}"],
+        ["immutable-field", "servicecidrs/a", "spec: {cidrs: [10.0.0.0/16]}", "spec: {cidrs: [10.0.0.0/16, 'fd00::/112']}"],
+        ["immutable-field", "persistentvolumes/pinned", "spec: {}", "spec: {nodeAffinity: {required: {}}}"],
+        ["immutable-field", "persistentvolumes/tuned", "spec: {}", "spec: {volumeAttributesClassName: fast}"],
+        ["immutable-field", "persistentvolumeclaims/shop/defaulted", "spec: {}", "spec: {storageClassName: fast}"],
+        ["service-allocation", "services/specs/shop/a", "spec: {ports: [{nodePort: 30080}]}", "spec: {ports: [{port: 80}]}"],
         ["immutable-field", "configmaps/shop/a", "data: {a: old}", "data: {a: new}, immutable: true"],
         [
             "immutable-field", "persistentvolumeclaims/shop/a", "spec: {resources: {requests: {storage: 1Gi}}}",
@@ -275,11 +311,35 @@ struct ObjectCheckTests {
             try await cluster.put(row[1], row[2])
             var request = try Self.request(.revert, row[1], at: cluster.revision)
             try await cluster.put(row[1], row[3])
+            try await cluster.put("services/specs/other/a", "spec: {ports: [{nodePort: 30080}]}")
             let before = try await cluster.contents()
             #expect(try await cluster.recover(request).plan.objects[0].reason?.hasSuffix("(check: \(row[0]))") == true)
             #expect(try await cluster.contents() == before)
             request.skippedChecks = [row[0]]
             #expect(try await cluster.recover(request).plan.writeCount == (row[0] == "volume-reclaim" ? 0 : 1))
+        }
+    }
+
+    /// The object, its earlier version and its current one. Another object of its kind equals the current one.
+    static let harmlessReverts: [[String]] = [
+        ["persistentvolumes/a", "spec: {csi: {driver: d, volumeHandle: h}}", "spec: {csi: {driver: d, volumeHandle: h}}"],
+        ["persistentvolumes/tuned", "spec: {volumeAttributesClassName: slow}", "spec: {volumeAttributesClassName: fast}"],
+        ["services/specs/shop/a", "spec: {clusterIPs: [10.0.0.7]}", "spec: {clusterIPs: [10.0.0.7]}"],
+        ["minions/a", "spec: {podCIDR: 10.244.1.0/24}", "spec: {podCIDR: 10.244.1.0/24}"],
+        ["minions/reordered", "status: {volumesInUse: [a, b]}", "status: {volumesInUse: [b, a]}"],
+        ["pods/shop/a", "status: {phase: Pending}", "status: {phase: Running}"],
+        ["jobs/shop/a", "status: {}", "status: {conditions: [{type: Suspended, status: 'True'}]}"],
+    ]
+
+    @Test("A revert that adds no conflict passes", arguments: Self.harmlessReverts)
+    func harmlessRevert(_ row: [String]) async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("servicecidrs/a", terminating: true, "spec: {cidrs: [10.0.0.0/16]}")
+            try await cluster.put(row[0], row[1])
+            let request = try Self.request(.revert, row[0], at: cluster.revision)
+            try await cluster.put(row[0], "metadata: {labels: {changed: 'yes'}}, \(row[2])")
+            try await cluster.put(row[0] + "-other", row[2])
+            #expect(try await cluster.recover(request).plan.writeCount == 1)
         }
     }
 
