@@ -105,6 +105,20 @@ struct AccessTests {
         #expect(play.actionNames == ["Restart"] && play.model[memberNamed: "orders-3"]?.isHung == false)
     }
 
+    @Test("A member that hangs again and again is restarted every time that the quorum depends on it")
+    func repeatedHang() {
+        var play = Self.settled()
+        play.cluster.spec.recovery.quorumLossWaitFor = .seconds(10)
+        for round in 1...5 {
+            for number in 2...3 { play.model.change("orders-\(number)") { $0.isHung = true } }
+            #expect(play.run { $0.actions.count == round }, "\(play.status.blocked)")
+            for number in 2...3 { play.model.change("orders-\(number)") { $0.isHung = false } }
+            #expect(play.run { $0.isSettled })
+        }
+        #expect(play.actionNames == Array(repeating: "Restart", count: 5) && Set(play.actions.map(\.retryID)).count == 1)
+        #expect(!play.events.contains { $0.reason == "ActionSuspended" })
+    }
+
     @Test("A login that succeeds after the first call timed out is not reported as a refusal")
     func slowLogin() async {
         let isLoggedIn = Mutex(false)

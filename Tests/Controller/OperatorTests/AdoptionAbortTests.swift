@@ -84,6 +84,28 @@ struct AdoptionAbortTests {
         #expect(decide(input).action?.name == (isLost ? "RemoveMember" : nil))
     }
 
+    @Test("A new member that leads is removed although the leadership cannot be moved")
+    func failingTransfer() {
+        var play = Self.play(old: 1, new: 3)
+        play.model.agreements[0].leader = play.newVoters[0].id
+        play.failing = [.moveLeader]
+        play.actions = []
+        Self.expectCleanAbort(&play)
+        #expect(play.actionNames.contains("MoveLeader"))
+    }
+
+    @Test("New members that are losing their data are removed although the leader among them does not respond")
+    func unreachableLeader() {
+        var play = Self.play(old: 1, new: 3)
+        play.model.agreements[0].leader = play.newVoters[0].id
+        play.cluster.metadata.deletionTimestamp = play.now
+        var input = play.input
+        input.observed.probes = []
+        for index in input.observed.processes.indices { input.observed.processes[index].data = .lost }
+        #expect(ClusterView(input.withAdopted).leader == nil)
+        #expect(decide(input).action?.name == "RemoveMember")
+    }
+
     @Test("An old member that is down does not hold up the deletion if the others are a quorum")
     func oldMemberDown() {
         var play = Self.play(old: 3, new: 1)

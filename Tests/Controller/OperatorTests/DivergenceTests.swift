@@ -3,6 +3,7 @@ import Platform
 import Resources
 import Testing
 
+@testable import ClusterState
 @testable import Planning
 
 @Suite("The backups of a member whose data differs")
@@ -50,6 +51,22 @@ struct DivergenceTests {
         play.differing = [member]
         #expect(play.run { $0.isSettled && $0.model[memberNamed: member] == nil })
         #expect(play.model.snapshots.count == 1 && play.status.backup.divergences.isEmpty)
+    }
+
+    @Test("The final snapshot of a deleted cluster is not taken from it, although it leads")
+    func finalSnapshot() throws {
+        var play = try Self.backedUp()
+        play.cluster.spec.deletionPolicy = .snapshotThenDelete
+        let leader = try #require(ClusterView(play.input).leader)
+        play.failing = [.moveLeader, .removeMember]
+        play.differing = [leader]
+        #expect(play.run { !DecisionBuilder($0.input).differing.isEmpty })
+        try #require(ClusterView(play.input).leader == leader)
+        play.actions = []
+        play.cluster.metadata.deletionTimestamp = play.now
+        #expect(play.run { $0.actions.last == .forget }, "\(play.status.blocked)")
+        let sources = play.actions.compactMap { if case .takeSnapshot(_, let labels, _) = $0 { labels.member } else { nil } }
+        #expect(sources.count == 1 && !sources.contains(leader), "\(sources)")
     }
 
     @Test("An archive may be from any member until this controller continued it")

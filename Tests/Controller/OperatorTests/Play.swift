@@ -40,6 +40,8 @@ struct Play {
     /// The kinds of jobs that run, without progress, until ``finishJob(_:)``. All others end within their turn.
     var slowJobs: Set<JobKind> = []
     var jobs: [JobKind: Job] = [:]
+    /// The kinds of actions that fail without any effect.
+    var failing: Set<ActionID.Kind> = []
 
     init(_ name: String = "orders", replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) {
         var spec = EtcdClusterSpec()
@@ -132,6 +134,10 @@ struct Play {
     }
 
     private mutating func perform(_ action: Action) {
+        if self.failing.contains(action.id.kind) {
+            let error = ActionError(action: action.description, reason: "Other", message: "injected")
+            return self.memory.record(error, of: action, at: self.now)
+        }
         do {
             self.model.extraNames = self.cluster.spec.tls?.extraNames ?? []
             let outcome = try self.model.perform(action, now: self.now)
