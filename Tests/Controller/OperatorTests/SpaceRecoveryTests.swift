@@ -63,6 +63,34 @@ struct SpaceRecoveryTests {
         #expect(Self.steps(play) == ["Compact", "Defragment", "Defragment", "Defragment", "DisarmNoSpace"])
     }
 
+    @Test("The history is compacted once after three failed defragmentations")
+    func compactsAfterFailures() {
+        var play = Self.play(file: 2100, inUse: 1200)
+        play.failing = [.defragment]
+        #expect(play.run { $0.actions.count == 4 })
+        #expect(play.actionNames == ["Defragment", "Defragment", "Defragment", "Compact"])
+        Self.pass(minutes: 30, &play) { $0.model.agreements[0].revision += 1 }
+        #expect(play.actionNames.count { $0 == "Compact" } == 1)
+    }
+
+    @Test(
+        "A failing defragmentation is retried every five minutes during the alarm, and else hourly", arguments: [true, false])
+    func failingDefragmentation(isFull: Bool) {
+        var play = Self.play(file: isFull ? 2100 : 1500, inUse: 500)
+        if !isFull { play.cluster.spec.maintenance.defragmentation = DefragmentationSpec() }
+        play.failing = [.defragment]
+        Self.pass(minutes: 90, &play)
+        play.actions = []
+        let start = play.now
+        while play.now - start < .seconds(3600) { Self.pass(minutes: 1, &play) }
+        let attempts = play.actionNames.count { $0 == "Defragment" }
+        #expect((isFull ? 9...12 : 1...1).contains(attempts), "\(attempts) attempts in an hour")
+        guard isFull else { return }
+        play.failing = []
+        Self.pass(minutes: 7, &play)
+        #expect(play.actionNames.last == "DisarmNoSpace")
+    }
+
     @Test("Keys that expire during the alarm do not cause a compaction in every turn")
     func expiringKeys() {
         var play = Self.play(file: 2100, inUse: 2100)

@@ -5,6 +5,9 @@ internal import Platform
 ///
 /// An action has had no effect if it succeeded and a rule asks for it again under the same ``Circumstances``.
 struct RetryPolicy {
+    /// The longest delay of a defragmentation during a NOSPACE alarm. Writes are refused until one succeeds.
+    static let maxDefragmentationDelayDuringAlarm = Duration.seconds(300)
+
     /// The delay after a failure, by the number of attempts.
     var afterFailure = Backoff(base: .milliseconds(200), cap: .seconds(30))
     /// The delay after a success, by the number of attempts without effect.

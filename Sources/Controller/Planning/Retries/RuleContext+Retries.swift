@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import EtcdWire
 internal import Platform
 internal import Resources
 
@@ -8,7 +9,13 @@ extension RuleContext {
 
     /// Whether earlier attempts allow the action now.
     func isDue(_ action: Action) -> Bool {
-        self.memory.history[action].map { !$0.isSuspended && $0.nextAttempt <= self.now } ?? true
+        self.memory.history[action].map { !$0.isSuspended && self.nextAttempt(after: $0) <= self.now } ?? true
+    }
+
+    private func nextAttempt(after entry: ActionHistory.Entry) -> Timestamp {
+        guard entry.action.id.kind == .defragment, self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) == true
+        else { return entry.nextAttempt }
+        return min(entry.nextAttempt, entry.endedAt + RetryPolicy.maxDefragmentationDelayDuringAlarm)
     }
 
     /// Whether the action did not help, and nothing has changed since. It stays suspended for as long as a rule asks.
@@ -29,7 +36,7 @@ extension RuleContext {
                 isTransient: true)
             return self.wait(until: failure.last + Self.earlyPause, "\(action.description) waits: \(failure.message).")
         }
-        let retry = entry?.nextAttempt ?? self.now
+        let retry = entry.map(self.nextAttempt(after:)) ?? self.now
         if let message = failure?.message ?? entry?.failure {
             self.block(
                 action.retryKey, message, until: "it succeeds; the next attempt is at \(retry)", since: failure?.first,

@@ -33,8 +33,9 @@ struct RepeatBound {
         case .restart, .moveLeader: ((12, .seconds(300)), (3, nil))
         // Once more after each step that changes the database's size.
         case .disarmNoSpace: ((12, .seconds(300)), (6, nil))
-        // Each of three members once, and one of them also before a compaction.
-        case .defragment: ((11, .seconds(3600)), (4, nil))
+        // Without effect: each of three members once, and one of them also before a compaction. The interval after failures
+        // is that of a NOSPACE alarm; `SpaceRecoveryTests` checks the longer one without an alarm.
+        case .defragment: ((7, .seconds(300)), (4, nil))
         }
     }
 }
