@@ -93,7 +93,7 @@ extension EndToEnd {
             let report = try Node.read(json: Array(text.drop { $0 != "{" }.utf8))
             let hash = try await client.hashKV(HashKVRequest(revision: revision)).hash
             #expect(report["revision"]?.int == .init(revision) && report["hashKV"]?.int == .init(hash))
-            let refusal = try await workspace.run(restore + ["early.db", "--to-time", unnoticed.rfc3339], exitCode: 1)
+            let refusal = try await workspace.run(restore + ["early.db", "--to-time", unnoticed.rfc3339], exitCode: 3)
             #expect(refusal.contains("whose data differed from the majority's"), "\(refusal)")
         }
     }
