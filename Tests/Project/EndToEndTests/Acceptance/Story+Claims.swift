@@ -48,7 +48,10 @@ extension Story {
         try #require(report.snapshots.last?.uri == backup.lastSnapshot?.uri)
 
         let claimed = max(latest, try #require(backup.recoveryWindow).latest)
-        let rehearsed = try await self.rehearse()
+        // Until a rollback is accepted, the latest point needs a timeline.
+        let status = try await self.cluster().status
+        let timeline = status.rollbackID == nil ? nil : status.timelineID
+        let rehearsed = if let timeline { try await self.rehearse("--timeline", timeline) } else { try await self.rehearse() }
         let required = self.clients.ledger.withLock { $0.revision(acknowledgedBy: claimed) }
         try #require(rehearsed >= required, "the recovery window ends at \(claimed)")
 
@@ -75,7 +78,12 @@ extension Story {
         let text = try await self.readStore(["rehearse", "--json"] + target)
         // Progress lines may precede the report.
         let report = try Node.read(json: Array(text.drop { $0 != "{" }.utf8))
-        try #require(report["omitted"]?.sequence?.isEmpty == true, "\(text)")
+        var omitted = try #require(report["omitted"]?.sequence, "\(text)")
+        // Until a rollback is accepted, every report names the other timelines.
+        if !omitted.isEmpty, try await self.cluster().status.rollbackID != nil {
+            omitted.removeAll { $0.string?.hasPrefix("the cluster was rolled back") == true }
+        }
+        try #require(omitted.isEmpty, "\(text)")
         return Int64(try #require(report["revision"]?.int))
     }
 
