@@ -30,9 +30,14 @@ package struct ObjectCheck: Sendable {
         .container, .owner,
         .encryption, .format,
         .customResourceVersion, .storedVersions, .definitionNames, .conversionWebhook,
-        .volumeReclaim, .encryptedVolume, .volumeBinding, .exclusive("volume-handle", .volumes), .volumeAttachment,
-        .exclusive("service-allocation", .services), .serviceCIDR, .podCIDR, .exclusive("provider-id", .nodes),
-        .exclusive("device-allocation", .resourceClaims), .exclusive("default-priority", .priorityClasses),
+        .volumeReclaim, .encryptedVolume, .volumeBinding,
+        .exclusive("volume-handle", .volumes, remedy: "Use that volume instead"),
+        .volumeAttachment,
+        .exclusive("service-allocation", .services, remedy: "Apply the output of `objects get --for-apply`"),
+        .serviceCIDR, .podCIDR,
+        .exclusive("provider-id", .nodes, remedy: "Use that Node, or delete it first"),
+        .exclusive("device-allocation", .resourceClaims, remedy: "Apply the output of `objects get --for-apply`"),
+        .exclusive("default-priority", .priorityClasses, remedy: "Unset globalDefault there first"),
         .backend, .immutableField,
     ]
 
@@ -43,37 +48,46 @@ package struct ObjectCheck: Sendable {
     package static var encryptionName: String { Self.encryption.name }
 
     /// No two objects of the resource have one of ``ObjectSummary/allocations`` in common.
-    private static func exclusive(_ name: String, _ resource: APIResource) -> ObjectCheck {
+    private static func exclusive(_ name: String, _ resource: APIResource, remedy: String) -> ObjectCheck {
         ObjectCheck(name, for: [resource.kind ?? ""]) { write in
             write.object.allocations.isEmpty ? [] : [.list(ObjectListing(resource, beside: write.object.key))]
         } _: { write, cluster in
-            cluster.allocationConflict(of: write)
+            cluster.allocationConflict(of: write).map { "\($0). \(remedy)" }
         }
     }
 }
 
 /// The checks that one recovery applies.
 package struct ObjectChecks: Sendable {
-    private let checks: [ObjectCheck]
+    private let skipped: [String]
 
     package init(skipping names: [String] = []) {
-        self.checks = ObjectCheck.all.filter { !$0.isSkippable || !names.contains($0.name) }
+        self.skipped = ObjectCheck.skippableNames.filter(names.contains)
     }
 
-    /// What must have been read for ``conflict(_:in:)``.
+    /// What must have been read for ``conflict(_:in:)`` and ``skippedConflicts(_:in:)``.
     package func lookups(for write: ProposedWrite) -> [ObjectLookup] {
         self.applying(to: write).flatMap { $0.lookups(write) }
     }
 
     /// Why the write would harm the cluster, or be of no use; nil if nothing is known against it.
     package func conflict(_ write: ProposedWrite, in cluster: CurrentObjects) -> String? {
-        for check in self.applying(to: write) {
+        for check in self.applying(to: write) where !self.skipped.contains(check.name) {
             if let reason = check.conflict(write, cluster) { return "\(reason) (check: \(check.name))" }
         }
         return nil
     }
 
+    /// A warning for each conflict that would hold the write back if its check were not skipped.
+    package func skippedConflicts(_ write: ProposedWrite, in cluster: CurrentObjects) -> [String] {
+        self.applying(to: write).filter { self.skipped.contains($0.name) }.compactMap { check in
+            check.conflict(write, cluster).map {
+                "\(write.object.key.argument) is written although \($0) (skipped check: \(check.name))."
+            }
+        }
+    }
+
     private func applying(to write: ProposedWrite) -> [ObjectCheck] {
-        self.checks.filter { $0.kinds.isEmpty || $0.kinds.contains(write.object.key.resource.kind ?? "") }
+        ObjectCheck.all.filter { $0.kinds.isEmpty || $0.kinds.contains(write.object.key.resource.kind ?? "") }
     }
 }

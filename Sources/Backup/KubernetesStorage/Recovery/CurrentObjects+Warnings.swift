@@ -1,5 +1,7 @@
 /// What a preview says about writes that pass the checks.
 extension CurrentObjects {
+    private static let maxListedConflicts = 10
+
     /// What could not be checked about these versions.
     package func uncheckedRisks(of objects: [ObjectSummary]) -> [String] {
         Set(objects.flatMap(self.uncheckedRisks(ofWriting:))).sorted()
@@ -9,7 +11,10 @@ extension CurrentObjects {
     package func warnings(onUndeleting steps: [UndeletePlanner.Step]) -> [String] {
         let writes = steps.filter { $0.expectedRevision != nil }
         let objects = writes.map(\.object)
-        var warnings = self.uncheckedRisks(of: objects) + self.volumeWarnings(writes)
+        let conflicts = writes.flatMap(\.skippedConflicts)
+        var warnings = Array(conflicts.prefix(Self.maxListedConflicts))
+        if conflicts.count > warnings.count { warnings.append("Skipped checks found \(conflicts.count) conflicts in all.") }
+        warnings += self.uncheckedRisks(of: objects) + self.volumeWarnings(writes)
         let harmless = ["kubernetes.io/pvc-protection", "kubernetes.io/pv-protection", "batch.kubernetes.io/job-tracking"]
         let finalizers = Set(objects.flatMap { $0.metadata?.finalizers ?? [] }).subtracting(harmless).sorted()
         if !finalizers.isEmpty {

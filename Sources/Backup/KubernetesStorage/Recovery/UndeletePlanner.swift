@@ -26,6 +26,8 @@ package struct UndeletePlanner: Sendable {
         /// Restoring the claim too is not enough. A deletion that is still under way, the garbage collector or a GitOps sync
         /// can remove the claim again, and Kubernetes would then erase data that had survived.
         package var retainsVolume = false
+        /// See ``ObjectChecks/skippedConflicts(_:in:)``.
+        var skippedConflicts: [String] = []
 
         /// Nil unless the object is to be written.
         package var expectedRevision: Int64? {
@@ -206,6 +208,7 @@ package struct UndeletePlanner: Sendable {
             step.decision = .blocked(reason: reason)
         } else {
             step.decision = .write(expectedRevision: state.objects[step.object.key]?.modRevision ?? 0)
+            step.skippedConflicts = self.checks.skippedConflicts(write, in: state)
             state.assume(write.object)
         }
     }

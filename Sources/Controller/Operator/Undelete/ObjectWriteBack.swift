@@ -224,7 +224,7 @@ struct ObjectWriteBack: Sendable {
         ]
         if plan.writeCount > 0 {
             plan.differences = revert.differences(showsSecrets: self.request.showsSecrets)
-            plan.warnings = current.uncheckedRisks(of: [object]) + revert.warnings
+            plan.warnings = checks.skippedConflicts(write, in: current) + current.uncheckedRisks(of: [object]) + revert.warnings
         }
         guard try self.isApproved(plan, plan.writeCount > 0 ? [object] : []), let now else { return }
         if plan.writeCount > 0 {

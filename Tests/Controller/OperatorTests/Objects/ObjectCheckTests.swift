@@ -207,7 +207,9 @@ struct ObjectCheckTests {
 
             #expect(try await cluster.restoreByPrefix(to: revision, skipping: [conflict.check]).values[conflict.path] != nil)
             request.skippedChecks = [conflict.check]
-            #expect(try await cluster.recover(request).result?.lost == [])
+            let forced = try await cluster.recover(request)
+            #expect(forced.result?.lost == [])
+            #expect(forced.plan.warnings.contains { $0.hasSuffix("(skipped check: \(conflict.check)).") })
         }
     }
 
@@ -316,7 +318,9 @@ struct ObjectCheckTests {
             #expect(try await cluster.recover(request).plan.objects[0].reason?.hasSuffix("(check: \(row[0]))") == true)
             #expect(try await cluster.contents() == before)
             request.skippedChecks = [row[0]]
-            #expect(try await cluster.recover(request).plan.writeCount == (row[0] == "volume-reclaim" ? 0 : 1))
+            let plan = try await cluster.recover(request).plan
+            #expect(plan.writeCount == (row[0] == "volume-reclaim" ? 0 : 1))
+            #expect(plan.warnings.count { $0.hasSuffix("(skipped check: \(row[0])).") } == plan.writeCount)
         }
     }
 
