@@ -142,6 +142,15 @@ struct RollbackTests {
         #expect(play.timelines == [earlier, play.cluster.status.timelineID] && play.isRaised)
     }
 
+    @Test("The command for the latest point asks for a timeline until the rollback is accepted")
+    func suggestedCommand() {
+        var play = Self.play(after: .emptied).play
+        #expect(BackupAccount.report(play.input).newestCommand?.contains(" --timeline TIMELINE ") == true)
+        play.accept(play.cluster.status.rollbackID)
+        play.run()
+        #expect(BackupAccount.report(play.input).newestCommand?.contains("--timeline") == false)
+    }
+
     @Test("A controller that did not see it finds it in the manifests", arguments: Disaster.allCases.dropLast())
     func unseen(disaster: Disaster) {
         let (play, earlier) = Self.play(after: disaster, losesStatus: true)

@@ -31,8 +31,8 @@ extension MembershipRules {
         } else if let end = self.timelineEnd(at: revision) {
             self.event(
                 "TimelineEnded",
-                "The backups have a gap, because \(end.reason). Earlier points can still be restored, and a new timeline "
-                    + "begins with the next snapshot.", .warning)
+                "The backups have a gap, because \(end.reason). A new timeline begins with the next snapshot. To see which "
+                    + "earlier points can be restored: quorate backups \(self.name)", .warning)
             isRollback = end.isRollback
         } else {
             return nil
@@ -124,7 +124,9 @@ extension RuleContext {
 
     /// The command that restores an external cluster's backups into a snapshot file.
     func restoreFilesCommand(to time: Timestamp? = nil) -> String {
-        let target = time.map { " --to-time \($0)" } ?? ""
+        // After a rollback, only the user knows which timeline has the data that they want.
+        let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
+        let target = time.map { " --to-time \($0)" } ?? (needsTimeline ? " --timeline TIMELINE" : "")
         let identity = self.spec.backup?.encryption == nil ? "" : " --identity KEY_FILE"
         return
             "quorate restore-files --from \(EtcdRestore.quoted(self.storePath))\(identity)\(target) --snapshot-file restored.db"
