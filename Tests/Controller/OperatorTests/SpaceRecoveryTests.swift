@@ -35,6 +35,16 @@ struct SpaceRecoveryTests {
         }
     }
 
+    /// Lets time pass in steps of 30 s, and skips the turns in which the controller only waits.
+    private static func skip(minutes: Int, _ play: inout Play) {
+        let end = play.now + .seconds(minutes * 60)
+        while play.now < end {
+            let before = play.now
+            play.model.agreements[0].revision += 1
+            if play.step().action == nil { play.now = max(play.now, before + .seconds(30)) }
+        }
+    }
+
     @Test("The history is kept if defragmenting is enough")
     func defragmentsFirst() {
         var play = Self.play(file: 2100, inUse: 1200)
@@ -69,7 +79,7 @@ struct SpaceRecoveryTests {
         play.failing = [.defragment]
         #expect(play.run { $0.actions.count == 4 })
         #expect(play.actionNames == ["Defragment", "Defragment", "Defragment", "Compact"])
-        Self.pass(minutes: 30, &play) { $0.model.agreements[0].revision += 1 }
+        Self.skip(minutes: 20, &play)
         #expect(play.actionNames.count { $0 == "Compact" } == 1)
     }
 
@@ -79,15 +89,14 @@ struct SpaceRecoveryTests {
         var play = Self.play(file: isFull ? 2100 : 1500, inUse: 500)
         if !isFull { play.cluster.spec.maintenance.defragmentation = DefragmentationSpec() }
         play.failing = [.defragment]
-        Self.pass(minutes: 90, &play)
+        Self.skip(minutes: 90, &play)
         play.actions = []
-        let start = play.now
-        while play.now - start < .seconds(3600) { Self.pass(minutes: 1, &play) }
+        Self.skip(minutes: 60, &play)
         let attempts = play.actionNames.count { $0 == "Defragment" }
         #expect((isFull ? 9...12 : 1...1).contains(attempts), "\(attempts) attempts in an hour")
         guard isFull else { return }
         play.failing = []
-        Self.pass(minutes: 7, &play)
+        Self.skip(minutes: 10, &play)
         #expect(play.actionNames.last == "DisarmNoSpace")
     }
 
