@@ -173,6 +173,8 @@ extension RuleContext {
         {
             return began
         }
+        // Archiving resumes once the spool is uploaded. Only then does a gap show, which would need a second snapshot.
+        if archive.isSpoolFull, archive.spool?.position.index ?? 0 > archive.position.index { return nil }
         // After the clock was set back, no snapshot could be later than the pause.
         guard let pausedAt = archive.pausedAt, pausedAt <= self.now,
             !snapshots.contains(where: { $0.labels.takenAt.seconds >= pausedAt.seconds })
