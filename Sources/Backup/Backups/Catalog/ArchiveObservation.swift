@@ -44,6 +44,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var spool: SpooledLog?
     /// What was archived, and is gone.
     public var loss: LostLog?
+    /// How many uncompressed bytes of WAL a restore would replay on the newest snapshot; nil if that is not known.
+    package var bytesSinceSnapshot: Int64?
     package var timelineEnd: TimelineEnd?
     /// Nil for a managed cluster, and until a member of an external one has responded.
     package var sources: ArchiveSources?
