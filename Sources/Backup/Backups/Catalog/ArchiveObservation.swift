@@ -22,6 +22,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var openedAt: Timestamp
     /// Until then nothing that was committed is missing.
     public var completeUntil: Timestamp?
+    /// The first time mark since the last outage or jump of the clock. The store may not have it yet.
+    package var runStart: TimeMark?
     /// The last entry of the oldest kept snapshot, and when it is first proven to have been there.
     public var proof: TimeMark?
     /// Why a new archive was begun after an earlier one. Entries between the two are missing.

@@ -59,6 +59,7 @@ public final class LogArchiver {
         public var began: String?
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
+        var runStart: TimeMark?
         /// Whether the round read to the end of the member's WAL. A round reads only a few megabytes of it.
         var isAtEndOfLog = false
     }
@@ -203,9 +204,10 @@ public final class LogArchiver {
     ) throws -> Progress {
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
+        let highestCommit = max(self.entries.commit, commit?.index ?? 0)
         do {
-            try archive.append(committed, readAt)
-            if let commit, commit.index <= archive.position.index { try archive.complete(commit) }
+            try archive.append(committed, commit: highestCommit, readAt)
+            if let commit, commit.index <= archive.position.index { try archive.complete(commit, readAt) }
             try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
         } catch {
             // What was read may not be in the archive: the next round opens it again, and reads on from where it really ends.
@@ -213,12 +215,11 @@ public final class LogArchiver {
             throw error
         }
         let caughtUpAt = archive.caughtUpAt
-        let highestCommit = max(self.entries.commit, commit?.index ?? 0)
         if archive.position.index >= highestCommit { archive.caughtUpAt = now }
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt)
+            began: self.began, caughtUpAt: caughtUpAt, runStart: archive.run?.first)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while

@@ -14,6 +14,10 @@ final class OpenArchive {
     /// When it last had every committed entry of the member's log. Entries that it lacks may have been committed since then.
     var caughtUpAt: Timestamp
     private var markedAt: Timestamp?
+    /// The newest run of time marks.
+    private(set) var run: TimeRun?
+    /// While it catches up after a delay: the commit index, and when that was first known.
+    private var backlog: TimeMark?
     /// When the last entry was first marked.
     private var quietSince: Timestamp?
     /// When the archive was begun.
@@ -30,6 +34,8 @@ final class OpenArchive {
     /// The hash of the newest manifest, which the next one names.
     private var head = ""
 
+    /// If the clock goes back by no more than this, marks keep their order instead.
+    private static let clockTolerance = Duration.seconds(1)
     /// Segments are cut by this class alone, and grow as they are written.
     private static let configuration = WALConfiguration(segmentBytes: .max, commitIsDurable: true, preallocates: false)
 
@@ -77,6 +83,7 @@ final class OpenArchive {
         self.openedAt = marks.first?.time ?? now
         let markedAt = marks.last?.time ?? catalog.closed.last?.closedAt
         self.markedAt = markedAt
+        self.run = [TimeRun](joining: marks.map(TimeRun.init)).last
         self.caughtUpAt = markedAt ?? now
         self.quietSince = marks.first { $0.index == marks.last?.index }?.time
         // What was proven before a restart stays so.
@@ -119,20 +126,44 @@ final class OpenArchive {
     }
 
     /// Makes committed entries durable and marks when they were seen.
-    func append(_ entries: [RaftEntry], _ now: Timestamp) throws {
+    /// - Parameter commit: The highest index that is known to be committed.
+    func append(_ entries: [RaftEntry], commit: UInt64 = 0, _ now: Timestamp) throws {
+        if let latest = [self.markedAt, self.completeUntil].compactMap(\.self).max(), latest - now > Self.clockTolerance {
+            // The clock was set back. Marks record what it reads, and the reader decides which of them to trust.
+            self.markedAt = nil
+            self.completeUntil = nil
+            self.quietSince = nil
+            self.backlog = nil
+            self.openedAt = min(self.openedAt, now)
+        }
         guard let last = entries.last else { return }
+        // The end of a long idle period must not look like an outage.
+        if let markedAt, let completeUntil, completeUntil > markedAt, now - markedAt > TimeRun.maxInterval {
+            try self.mark(self.position.index, completeUntil)
+        }
         precondition(entries[0].index == self.position.index + 1, "an archive has no gaps")
         // What came before is durable: a reader can tell damage to it from a torn write of this batch.
         try self.log.append(entries, HardState(term: self.position.term, vote: 0, commit: self.position.index))
         self.position = LogPosition(index: last.index, term: last.term)
         self.quietSince = now
-        try self.mark(now)
+        // A backlog has one time, however long it takes to read: a time in between would select the wrong entry.
+        if let backlog {
+            try self.mark(min(backlog.index, last.index), backlog.time)
+            if last.index >= backlog.index { self.backlog = nil }
+            if last.index <= backlog.index { return }
+        }
+        if commit > last.index, now - self.caughtUpAt > TimeRun.maxInterval {
+            self.backlog = TimeMark(index: commit, time: now)
+        }
+        try self.mark(last.index, now)
     }
 
     /// Notes that nothing was committed until then but what is here. A quiet log is marked now and then, which proves that
     /// it was.
-    func complete(_ commit: LogArchiver.Commit) throws {
+    func complete(_ commit: LogArchiver.Commit, _ now: Timestamp) throws {
         let time = commit.time
+        // The report is from before the clock was set back.
+        guard time - now <= Self.clockTolerance else { return }
         self.completeUntil = max(time, self.completeUntil ?? time)
         // A report that is older than the last entry must not become that entry's first mark.
         guard self.position.index > 0, self.markedAt != nil || commit.index == self.position.index else { return }
@@ -140,17 +171,17 @@ final class OpenArchive {
         self.quietSince = self.quietSince ?? time
         let pause = max(self.settings.heartbeat, (time - (self.quietSince ?? time)) / 1_000)
         if let markedAt, time - markedAt < pause { return }
-        try self.mark(time)
+        try self.mark(self.position.index, time)
     }
 
-    private func mark(_ now: Timestamp) throws {
-        // A clock that was set back must not make a later entry seem older.
-        let time = max(now, self.markedAt ?? now)
+    private func mark(_ index: UInt64, _ now: Timestamp) throws {
+        let mark = TimeMark(index: index, time: self.markedAt.map { now < $0 ? $0 + .nanoseconds(1) : now } ?? now)
         let marker = try self.marker ?? self.directory.marker(of: "\(self.log.segment)")
         self.marker = nil
-        try marker.add(TimeMark(index: self.position.index, time: time))
+        try marker.add(mark)
         self.marker = marker
-        self.markedAt = time
+        self.markedAt = mark.time
+        if self.run?.extend(with: TimeRun(mark)) != true { self.run = TimeRun(mark) }
     }
 
     /// Closes the open segment when it is large or old enough, and begins the next.

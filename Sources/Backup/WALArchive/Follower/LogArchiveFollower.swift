@@ -252,6 +252,7 @@ actor LogArchiveFollower {
             base: progress.base, position: progress.position, clusterID: String(progress.clusterID, radix: 16),
             openedAt: progress.openedAt)
         observation.completeUntil = progress.completeUntil
+        observation.runStart = progress.runStart
         observation.began = progress.began
         observation.disagreement = self.local?.disagreement
         observation.disagreementRevision = self.local?.disagreementRevision ?? .max

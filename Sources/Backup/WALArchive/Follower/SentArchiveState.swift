@@ -52,6 +52,8 @@ struct SentArchiveState: Sendable {
             self.waiting = WaitingEntries()
         }
         self.waiting.add(local.position.index, at: time)
+        // The store cannot be ahead of the spool, unless the clock was set back.
+        if let until = local.completeUntil, self.completeUntil ?? until > until + .seconds(1) { self.completeUntil = nil }
         // While the bucket has all that there is, what this machine knows of the time holds for it too.
         if self.isOf(local), self.sent?.position == local.position {
             self.completeUntil = [self.completeUntil, local.completeUntil].compactMap(\.self).max()
